@@ -8,7 +8,7 @@ from confman_tui.core.foreign_variables import clean_environment
 
 def main() -> NoReturn:
     """Run the program and end it. Signal handlers are installed before the slow imports."""
-    signals.stand()
+    signals.install_exit_handlers()
     clean_environment()
     from confman_tui.cli import main as run
 
@@ -16,7 +16,7 @@ def main() -> NoReturn:
         code = run()
     except SystemExit as asked:  # of --help and --version
         code = asked.code if isinstance(asked.code, int) else 0
-    signals.end(code)
+    signals.exit_program(code)
 
 
 if __name__ == "__main__":

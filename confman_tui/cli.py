@@ -10,10 +10,10 @@ from typing import TYPE_CHECKING, Literal
 
 from confman_tui import docs
 from confman_tui.core import errors
-from confman_tui.core.lacking import check_threads, reason_of
-from confman_tui.core.paths import config_file, settle_home
-from confman_tui.core.streams import check_can_show, open_missing_streams, try_print, write_result
-from confman_tui.settings import Resolved, Settings, check_keys, resolve, themes
+from confman_tui.core.lacking import check_threads, exit_reason_of
+from confman_tui.core.paths import config_file, ensure_home
+from confman_tui.core.streams import check_terminal_supports_tui, open_missing_streams, try_print, write_result
+from confman_tui.settings import ResolvedSettings, Settings, check_keys, resolve, themes
 from confman_tui.settings.command_line import parse
 from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.options.cluster import AUTO
@@ -27,6 +27,7 @@ from confman_tui.settings.setting import (
     DOCS,
     DRILL,
     EXPORT,
+    LOAD_OR_WATCH,
     NEEDS_CLUSTER,
     REPLAY,
     REPORT,
@@ -34,7 +35,6 @@ from confman_tui.settings.setting import (
     STATUS,
     SWEEP,
     WATCH,
-    WATCHES,
     WORKER,
 )
 from confman_tui.systems import ETCD, SYSTEMS
@@ -51,7 +51,7 @@ _THREADS, _THREADS_OF_CHILD = 16, 3
 def main(argv: Sequence[str] | None = None) -> int:
     """Run the program. Returns its exit code; wrong input gets one sentence on stderr."""
     open_missing_streams()
-    settle_home()
+    ensure_home()
     try:
         parsed = parse(sys.argv[1:] if argv is None else argv)
         if parsed.help_keys:
@@ -60,7 +60,7 @@ def main(argv: Sequence[str] | None = None) -> int:
             write_result(listing())
             return errors.EXIT_OK
         if parsed.help_thresholds:
-            from confman_tui.results.thresholds.listing import listing as thresholds_listing
+            from confman_tui.results.thresholds.listing import help_text as thresholds_listing
 
             write_result(thresholds_listing())
             return errors.EXIT_OK
@@ -79,7 +79,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     except KeyboardInterrupt:
         return errors.EXIT_INTERRUPTED
     except Exception as error:
-        if (reason := reason_of(error)).code != errors.EXIT_CRASH:
+        if (reason := exit_reason_of(error)).code != errors.EXIT_CRASH:
             print(f"confman-tui: {reason.text}", file=sys.stderr)
             return reason.code
         import traceback  # slow to import and rarely needed
@@ -105,7 +105,7 @@ def make_demo(settings: Settings) -> DemoCluster | EtcdCluster:
     return DemoCluster(*common, fsync=settings.demo_fsync, heartbeat_ms=heartbeat_ms, rtt_ms=rtt_ms)
 
 
-def check_settings(resolved: Resolved) -> None:
+def check_settings(resolved: ResolvedSettings) -> None:
     """Check the TLS files, thresholds, faults and locustfiles before a cluster is touched; raises UsageError."""
     settings = resolved.settings
     if settings.ca_file is not None or settings.cert_file is not None:
@@ -125,7 +125,7 @@ def check_settings(resolved: Resolved) -> None:
         check_locustfiles(settings)
 
 
-def _run(resolved: Resolved) -> int:
+def _run(resolved: ResolvedSettings) -> int:
     """Run the front end for the command. Each one needs slow imports, so only the chosen one is imported."""
     settings = resolved.settings
     check_settings(resolved)
@@ -136,7 +136,7 @@ def _run(resolved: Resolved) -> int:
 
         return run_worker(settings)
     if settings.command in (RUNS, COMPARE, REPORT, EXPORT, CHECK):
-        return _answer(settings)
+        return _run_saved_runs_command(settings)
     if settings.results_only:
         from confman_tui.results.contents import results_only
 
@@ -161,7 +161,7 @@ def _run(resolved: Resolved) -> int:
         return front_ends.get(settings.command, headless.run_headless)(settings, make_demo)
     if not all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr)):
         raise errors.UsageError("the TUI needs a terminal, and this is not one: use --headless")
-    check_can_show(os.environ)
+    check_terminal_supports_tui(os.environ)
     if settings.command == REPLAY:
         from confman_tui.tui.replay.run import run_replay
 
@@ -175,7 +175,7 @@ def _show_manual(topic: str) -> int:
     """Open the viewer or, without a terminal that can show it, print the page."""
     if all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr)):
         with contextlib.suppress(errors.UsageError):
-            check_can_show(os.environ)
+            check_terminal_supports_tui(os.environ)
             from confman_tui.tui.screens.manual import ManualApp
 
             return ManualApp(topic, themes.chosen_last()).show()
@@ -183,7 +183,7 @@ def _show_manual(topic: str) -> int:
     return errors.EXIT_OK
 
 
-def _answer(settings: Settings) -> int:
+def _run_saved_runs_command(settings: Settings) -> int:
     """Run a command on saved runs, and print its result."""
     answer: Callable[[Settings], tuple[str, int]]
     if settings.command == RUNS:
@@ -203,7 +203,7 @@ def _answer(settings: Settings) -> int:
     return code
 
 
-def _check_keys(resolved: Resolved) -> None:
+def _check_keys(resolved: ResolvedSettings) -> None:
     """Check the ``[keys]`` table as the TUI does; raises UsageError."""
     if resolved.settings.keys:
         from confman_tui.tui.keys.keymap import check_keymap
@@ -213,8 +213,8 @@ def _check_keys(resolved: Resolved) -> None:
         check_keymap(resolved.settings.keys)
 
 
-def _check_thresholds(resolved: Resolved) -> None:
-    if resolved.settings.thresholds and resolved.settings.command in WATCHES:
+def _check_thresholds(resolved: ResolvedSettings) -> None:
+    if resolved.settings.thresholds and resolved.settings.command in LOAD_OR_WATCH:
         from confman_tui.results.thresholds.asked import check
 
         check(resolved)

@@ -51,7 +51,7 @@ from confman_tui.session.running.series import run_sweep as run_session_sweep
 from confman_tui.session.saving.run_recorder import INTERRUPTED
 from confman_tui.session.session import Session
 from confman_tui.session.target.connection import MakeDemo
-from confman_tui.session.target.leftovers import in_use, nothing_to_remove
+from confman_tui.session.target.leftovers import nothing_to_remove_text, tiers_in_use_lines
 from confman_tui.session.watch.status import print_status
 from confman_tui.session.watch.watch_lines import last_line
 from confman_tui.session.watch.watch_lines import lines_of as watch_lines_of
@@ -64,10 +64,10 @@ PLAIN_EVERY_S = 5.0
 QUIET_PHASES = {Phase.IDLE, Phase.RUNNING, Phase.CLOSED}
 """Phases without a line of their own, since the lines around them are enough."""
 
-TOPIC_WORDS = {Topic.CLUSTER: "cluster: ", Topic.FAULTS: "fault: ", Topic.RUNS: ""}
+TOPIC_PREFIXES = {Topic.CLUSTER: "cluster: ", Topic.FAULTS: "fault: ", Topic.RUNS: ""}
 """A problem's prefix is its level instead."""
 
-UNITS = {
+PROGRESS_UNITS = {
     Phase.GATHERING: " workers",
     Phase.SEEDING: " keys",
     Phase.VERIFYING: " writes",
@@ -76,10 +76,10 @@ UNITS = {
 }
 """Cleaning has no unit: it counts steps."""
 
-WARMING = "warming up"
+WARMUP_LABEL = "warming up"
 
 
-def _clock(seconds: float) -> str:
+def _format_mm_ss(seconds: float) -> str:
     return f"{int(seconds) // 60:02d}:{int(seconds) % 60:02d}"
 
 
@@ -131,17 +131,17 @@ class Printer:
                 self._progress_made(event)
                 return
             case SampleRecorded() if self._running is not None:
-                self._second(event, self._running)
+                self._print_sample(event, self._running)
                 return
             case ScenarioStarted():
                 self._running = event
                 self._printed_at.pop(event.name, None)
-                self._printed_at.pop(WARMING, None)
+                self._printed_at.pop(WARMUP_LABEL, None)
             case ScenarioEnded():
                 self._running = None
         line = self._line(event)
         if line is not None:
-            before = f"{line.level}: " if _is_problem(event, line) else TOPIC_WORDS[line.topic]
+            before = f"{line.level}: " if _is_problem(event, line) else TOPIC_PREFIXES[line.topic]
             self.say(before + line.text)
 
     def _line(self, event: Event) -> EventLine | None:
@@ -160,12 +160,12 @@ class Printer:
     # -- progress
 
     def _progress_made(self, event: ProgressMade) -> None:
-        tail = f"{event.done}/{event.total}{UNITS.get(event.activity, '')}"
+        tail = f"{event.done}/{event.total}{PROGRESS_UNITS.get(event.activity, '')}"
         tail += f", {event.rate:.0f}/s" if event.rate else ""
         tail += f", {event.left_s:.0f} s left" if event.left_s is not None else ""
         self._progress(str(event.activity), event.done, event.total, tail, asyncio.get_running_loop().time())
 
-    def _second(self, event: SampleRecorded, running: ScenarioStarted) -> None:
+    def _print_sample(self, event: SampleRecorded, running: ScenarioStarted) -> None:
         sample, warmup_s = event.sample, running.warmup_s
         speed = f"{sample.ok / max(sample.end - sample.start, 1e-9):.0f} req/s"
         speed += f", p99 {sample.p99_us / 1000:.1f} ms" if sample.p99_us is not None else ""
@@ -174,7 +174,9 @@ class Printer:
         since = sample.end - running.at
         if sample.warmup:
             warm = min(since, warmup_s)
-            self._progress(WARMING, warm, warmup_s, f"{_clock(warm)}/{_clock(warmup_s)}, {speed}", sample.end)
+            self._progress(
+                WARMUP_LABEL, warm, warmup_s, f"{_format_mm_ss(warm)}/{_format_mm_ss(warmup_s)}, {speed}", sample.end
+            )
         elif running.duration_s is not None:
             self._progress(running.name, since - warmup_s, running.duration_s, speed, sample.end)
 
@@ -194,26 +196,26 @@ def _is_problem(event: Event, line: EventLine) -> bool:
 
 
 @contextmanager
-def _signals(session: Session, printer: Printer) -> Iterator[asyncio.Event]:
+def _handling_signals(session: Session, printer: Printer) -> Iterator[asyncio.Event]:
     """Stop gracefully on the first signal and exit at once on the second. Yields an event set by the first."""
     loop = asyncio.get_running_loop()
-    asked = asyncio.Event()
+    interrupted = asyncio.Event()
 
     def stop(name: str) -> None:
-        asked.set()
+        interrupted.set()
         session.interrupt()
         printer.say(f"{name}: stopping, saving and cleaning up (repeat to quit immediately)")
 
     def leave(name: str) -> None:
         # printed in the handler itself, since the loop may be busy
-        left = session.leave_behind()
+        left = session.leftover_data_text()
         with contextlib.suppress(RuntimeError):  # it may have interrupted the writing of a line
             printer.say(f"{name} again: quitting immediately" + (f"; {left}" if left else ""))
         session.abandon()
         os._exit(errors.EXIT_INTERRUPTED)
 
-    with signals.handled(lambda name: loop.call_soon_threadsafe(stop, name), leave):
-        yield asked
+    with signals.handle_exit_signals(lambda name: loop.call_soon_threadsafe(stop, name), leave):
+        yield interrupted
 
 
 Work = Callable[[Session, asyncio.Event], Awaitable[None]]
@@ -229,20 +231,20 @@ async def _with_session(settings: Settings, make_demo: MakeDemo, work: Work, pri
     session = session_for(settings, printer, make_demo)
     reasons = session.exit_reasons
     began = session.clock()
-    with _signals(session, printer) as asked:
+    with _handling_signals(session, printer) as interrupted:
         try:
-            await work(session, asked)
+            await work(session, interrupted)
         except StoppedError:
             pass
         except errors.ConfmanTuiError as error:
-            if not asked.is_set():
+            if not interrupted.is_set():
                 printer.say(f"confman-tui: {error}")
                 reasons.add(error.exit_code, str(error), printed=True)
         finally:
             await session.close()
             printer.end()
             _write_reports(settings, began, session.exit_reasons, printer)
-        if asked.is_set():
+        if interrupted.is_set():
             reasons.add(errors.EXIT_INTERRUPTED, "interrupted", printed=True)
         printer.exit_reasons(reasons)
     return reasons.code
@@ -252,10 +254,10 @@ def _write_reports(settings: Settings, began: float, reasons: ExitReasons, print
     """Write the reports for ``--report``, once all files of the runs are complete."""
     if not settings.reports:
         return
-    from confman_tui.results.reports.writing import reports_of_this_program  # imports jinja2
+    from confman_tui.results.reports.writing import write_reports_for_own_runs  # imports jinja2
 
     try:
-        for line in reports_of_this_program(settings.output_dir, settings.reports, began, os.environ):
+        for line in write_reports_for_own_runs(settings.output_dir, settings.reports, began, os.environ):
             printer.say(line)
     except errors.ConfmanTuiError as error:
         printer.say(f"confman-tui: {error}")
@@ -266,10 +268,10 @@ def _run_measurement(
     settings: Settings, make_demo: MakeDemo, measure: Callable[[Session], Awaitable[object]], printer: Printer | None
 ) -> int:
     output = printer or Printer(sys.stderr)
-    return _run(settings, make_demo, lambda session, _: _with_results(session, settings, measure, output), output)
+    return _run(settings, make_demo, lambda session, _: _measure_and_print(session, settings, measure, output), output)
 
 
-async def _with_results(
+async def _measure_and_print(
     session: Session, settings: Settings, measure: Callable[[Session], Awaitable[object]], printer: Printer
 ) -> None:
     """Open the session, measure, and always print the results so far, as JSON or tables."""
@@ -279,7 +281,7 @@ async def _with_results(
         try:
             await measure(session)
         finally:
-            await session.read_late()
+            await session.check_late_writes()
     except Exception as error:
         code = error.exit_code if isinstance(error, errors.ConfmanTuiError) else errors.EXIT_CRASH
         aborted += [] if isinstance(error, StoppedError) else [ExitReason(code, str(error), "aborted")]
@@ -319,10 +321,10 @@ def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None =
     """Run the election drill and print its table (or JSON). Returns the exit code."""
     output = printer or Printer(sys.stderr)
 
-    async def work(session: Session, asked: asyncio.Event) -> None:
+    async def work(session: Session, interrupted: asyncio.Event) -> None:
         await session.open()
         await run_session_drill(session)
-        await session.read_late()
+        await session.check_late_writes()
         if session.drill is None:
             session.exit_reasons.add(errors.EXIT_INTERRUPTED, "the drill was stopped before it began")
             return
@@ -342,7 +344,7 @@ class JsonLines(Printer):
 
     def __init__(self) -> None:
         super().__init__(sys.stderr)
-        self.unread = asyncio.Event()
+        self.output_closed = asyncio.Event()
         """Set when the output can't be written any more."""
         self.error: OSError | None = None
         """The write error; None if the reader merely closed the pipe."""
@@ -356,17 +358,17 @@ class JsonLines(Printer):
             print(json.dumps(line), flush=True)
         except OSError as error:
             self.error = None if isinstance(error, BrokenPipeError) else error
-            self.unread.set()
+            self.output_closed.set()
 
 
 def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
     """Watch the cluster until the time is over, a signal comes or nobody reads any more. Returns the exit code."""
     lines = JsonLines() if settings.json else None
 
-    async def work(session: Session, asked: asyncio.Event) -> None:
+    async def work(session: Session, interrupted: asyncio.Event) -> None:
         assert isinstance(session, WatchSession)
         await session.open()
-        ends = [asyncio.create_task(one.wait()) for one in (asked, *([lines.unread] if lines else []))]
+        ends = [asyncio.create_task(one.wait()) for one in (interrupted, *([lines.output_closed] if lines else []))]
         await asyncio.wait(ends, timeout=settings.watch_s, return_when=asyncio.FIRST_COMPLETED)
         for end in ends:
             end.cancel()
@@ -398,21 +400,21 @@ def run_status(settings: Settings, make_demo: MakeDemo, printer: Printer | None 
 def run_clean(settings: Settings, make_demo: MakeDemo) -> int:
     """List this program's namespaces on the cluster and, with ``--yes``, remove them."""
 
-    async def work(session: Session, asked: asyncio.Event) -> None:
+    async def work(session: Session, interrupted: asyncio.Event) -> None:
         cluster = await session.connect()
-        survey = await unless_stopped(cluster.dataset.survey(), session.stop_asked)
+        survey = await unless_stopped(cluster.dataset.survey(), session.stop_requested)
         namespaces = survey.free
-        for line in in_use(survey):
+        for line in tiers_in_use_lines(survey):
             write_result(line)
         if not namespaces:
-            write_result(nothing_to_remove(survey, settings.clean_tier))
+            write_result(nothing_to_remove_text(survey, settings.clean_tier))
             return
         write_result("\n".join(namespaces))
         if not settings.yes:
             write_result(f"{len(namespaces)} namespaces would be removed; --yes removes them")
             return
         await changes.remove_leftovers(session)
-        if not asked.is_set():
+        if not interrupted.is_set():
             write_result(f"{len(namespaces)} namespaces {await cluster.dataset.removal_text(namespaces)}")
 
     return _run(settings, make_demo, work)

@@ -121,7 +121,7 @@ class Cluster:
                     reply: CommandReply = next(pipes.incoming(replies.fileno(), CommandReply))
             except (StopIteration, BrokenPipeError):
                 self.close()
-                text = f"the process that runs the commands has ended: {self._process.how_it_ended()}"
+                text = f"the process that runs the commands has ended: {self._process.exit_text()}"
                 reply = CommandReply(errors.EXIT_CRASH, text)
             except BaseException:
                 self.close()

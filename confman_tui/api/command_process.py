@@ -19,19 +19,19 @@ from confman_tui.api.messages import CommandReply, CommandRequest
 from confman_tui.core import errors, signals
 from confman_tui.core.child_process import inside, pipes
 from confman_tui.core.foreign_variables import clean_environment
-from confman_tui.core.lacking import reason_of
-from confman_tui.core.paths import settle_home
+from confman_tui.core.lacking import exit_reason_of
+from confman_tui.core.paths import ensure_home
 
 _CALLER_CHECK_MS = 500
 """How often to check that the caller is alive, since a fork of it may keep the pipe open."""
 
 
 def _read_requests(requests: queue.SimpleQueue[CommandRequest | None], sink: int) -> None:
-    splitter, poll, caller_pid = pipes.MessageCutter(CommandRequest), select.poll(), int(sys.argv[1])
+    splitter, poll, caller_pid = pipes.MessageDecoder(CommandRequest), select.poll(), int(sys.argv[1])
     poll.register(inside.STDIN, select.POLLIN)
     while os.getppid() == caller_pid:
         if poll.poll(_CALLER_CHECK_MS):
-            if not (data := os.read(inside.STDIN, pipes.CHUNK)):
+            if not (data := os.read(inside.STDIN, pipes.READ_BYTES)):
                 break
             for request in splitter.feed(data):
                 requests.put(request)
@@ -43,10 +43,10 @@ def _read_requests(requests: queue.SimpleQueue[CommandRequest | None], sink: int
 
 def main() -> None:
     signal.signal(signal.SIGTERM, signal.SIG_DFL)  # the caller may ignore it
-    signals.stand()
-    sink = inside.keep_output_for_messages()
+    signals.install_exit_handlers()
+    sink = inside.reserve_stdout_for_messages()
     clean_environment()
-    settle_home()
+    ensure_home()
     requests: queue.SimpleQueue[CommandRequest | None] = queue.SimpleQueue()
     threading.Thread(target=_read_requests, args=(requests, sink), daemon=True).start()
     from confman_tui.api.commands import CommandRunner  # slow to import
@@ -54,11 +54,11 @@ def main() -> None:
     runner = CommandRunner()
 
     def end(number: int, frame: object) -> None:
-        signals.stand()
+        signals.install_exit_handlers()
         runner.close()
-        signals.end(errors.EXIT_INTERRUPTED)
+        signals.exit_program(errors.EXIT_INTERRUPTED)
 
-    for number in signals.heeded():
+    for number in signals.unignored_exit_signals():
         signal.signal(number, end)
     while (request := requests.get()) is not None:
         try:
@@ -66,7 +66,7 @@ def main() -> None:
         except errors.ConfmanTuiError as error:
             reply = CommandReply(error.exit_code, str(error))
         except Exception as error:
-            reason = reason_of(error)
+            reason = exit_reason_of(error)
             reply = CommandReply(
                 reason.code, traceback.format_exc() if reason.code == errors.EXIT_CRASH else reason.text
             )

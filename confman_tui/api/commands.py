@@ -11,7 +11,7 @@ from typing import Any, cast
 from confman_tui import cli, headless
 from confman_tui.api.messages import CONNECT, CommandReply, CommandRequest, FlagValues
 from confman_tui.core import errors
-from confman_tui.demo.processes import Processes
+from confman_tui.demo.processes import ProcessCluster
 from confman_tui.faults.control import DemoControl
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.printed_summary import CommandOutput
@@ -42,7 +42,7 @@ class CommandRunner:
 
     def __init__(self) -> None:
         self._defaults: FlagValues = {}
-        self._demo: Processes | None = None
+        self._demo: ProcessCluster | None = None
 
     def run(self, request: CommandRequest) -> CommandReply:
         """Raises ConfmanTuiError for bad flags, and if the demo cluster does not start."""
@@ -129,7 +129,7 @@ def _parse(command: str, flags: FlagValues, variables: dict[str, str]) -> Flags:
 class _RunningDemo:
     """The API's demo cluster as a session sees it: the end of the session does not stop it."""
 
-    def __init__(self, demo: Processes | None) -> None:
+    def __init__(self, demo: ProcessCluster | None) -> None:
         self._demo = demo
 
     def __getattr__(self, name: str) -> Any:

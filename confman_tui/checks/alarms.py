@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from confman_tui.cluster.health.model import Problem, Severity
 from confman_tui.cluster.health.record import HealthRecord
-from confman_tui.history.finding import Finding, Status
+from confman_tui.history.finding import Finding, FindingStatus
 
 CHECK = "alarms"
 
@@ -18,4 +18,6 @@ def alarms_finding(health: HealthRecord) -> Finding | None:
     alarms = [one for one in seen if one.kind is Problem.ALARM and one.severity is Severity.CRITICAL]
     if not alarms:
         return None
-    return Finding(CHECK, Status.WARNING, "; ".join(one.text for one in alarms), brief=f"{alarms[0].subject} alarm")
+    return Finding(
+        CHECK, FindingStatus.WARNING, "; ".join(one.text for one in alarms), brief=f"{alarms[0].subject} alarm"
+    )

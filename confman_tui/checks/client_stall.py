@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple, Protocol
 
-from confman_tui.history.finding import Finding, Status
+from confman_tui.history.finding import Finding, FindingStatus
 
 CHECK = "client stall"
 
@@ -45,5 +45,5 @@ def worst_stall(parts: Iterable[HasStall]) -> ClientStall | None:
 
 
 def stall_finding(stall: ClientStall) -> Finding:
-    status = Status.WARNING if stall.users else Status.PASSED
+    status = FindingStatus.WARNING if stall.users else FindingStatus.PASSED
     return Finding(CHECK, status, stall.amount, metrics={"max_s": stall.seconds, "users": stall.users})

@@ -14,13 +14,13 @@ from contextlib import aclosing, suppress
 from heapq import nsmallest
 from itertools import count
 
-from confman_tui.checks.fault_context import after_fault, fault_bars, host
+from confman_tui.checks.fault_context import after_fault_text, fault_bars, host
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError
-from confman_tui.history.finding import Bar, Evidence, Finding, Status
+from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.workloads.keyspace import KeySpace
@@ -28,7 +28,7 @@ from confman_tui.workloads.keyspace import KeySpace
 CHECK = "counters"
 _DIGITS = 10
 _MAX_BARS = 8
-_OUTCOME_WORDS = {
+_OUTCOME_TEXT = {
     WriteOutcome.ACKNOWLEDGED: "ok",
     WriteOutcome.CONFLICT: "conflict",
     WriteOutcome.UNKNOWN: "indeterminate",
@@ -40,12 +40,12 @@ def counter_text(value: int, filler: str) -> str:
     return f"{value:0{_DIGITS}d}{filler[_DIGITS:]}"
 
 
-def count_in(text: str) -> int:
+def parse_count(text: str) -> int:
     """Return the count in a `counter_text`, or 0 for any other text."""
     return int(text[:_DIGITS]) if text[:_DIGITS].isdecimal() else 0
 
 
-async def read_counters(client: ConfmanClient, requests: LeaderRequests, keys: KeySpace) -> list[Operation]:
+async def read_counters(client: ClusterClient, requests: LeaderRequests, keys: KeySpace) -> list[Operation]:
     """Read the final counts linearizably; return an empty list if that fails.
 
     The result has a get for each existing counter, then a list operation that marks the gets as complete.
@@ -56,14 +56,14 @@ async def read_counters(client: ConfmanClient, requests: LeaderRequests, keys: K
         start = now()
         async with aclosing(client.each_entry(node, namespace)) as entries:
             reads = [
-                Operation(Kind.GET, namespace, entry.key, count_in(entry.value), start, now(), node, ok)
+                Operation(Kind.GET, namespace, entry.key, parse_count(entry.value), start, now(), node, ok)
                 async for entry in entries
                 if keys.contains(namespace, entry.key)
             ]
         return [*reads, Operation(Kind.LIST, namespace, "", len(reads), start, now(), node, ok)]
 
     with suppress(ClusterError, StoppedError):
-        return await requests.do(read)
+        return await requests.run_on_leader(read)
     return []
 
 
@@ -90,26 +90,26 @@ class _Tally:
     def __init__(self, history: RunHistory, finals: Mapping[str, int] | None) -> None:
         self.outcomes = Counter[WriteOutcome]()
         self.lost = 0
-        self.first: tuple[str, int, str] | None = None
+        self.first_violation: tuple[str, int, str] | None = None
         won, explained, unexplained = _CountSet(), _CountSet(), Counter(finals or {})
         for swap in history.log.of(Kind.CAS):
             self.outcomes[swap.outcome] += 1
             final = swap.value if finals is None else finals.get(swap.key, 0)
             if swap.ok and not won.add(swap.key, swap.value):
-                self._lose(swap, "was acknowledged twice")
+                self._count_lost(swap, "was acknowledged twice")
             elif swap.ok and swap.value > final:
-                self._lose(swap, f"was acknowledged, but the final value is {final:,}")
+                self._count_lost(swap, f"was acknowledged, but the final value is {final:,}")
             if (swap.ok or swap.outcome is WriteOutcome.UNKNOWN) and swap.value <= final:
                 unexplained[swap.key] -= explained.add(swap.key, swap.value)
         self.doubled = (+unexplained).total()
-        if self.doubled and self.first is None:
+        if self.doubled and self.first_violation is None:
             key = next(iter(+unexplained))
             value = next(value for value in count(1) if not explained.has(key, value))
-            self.first = key, value, "was applied, but no such swap was acknowledged or is indeterminate"
+            self.first_violation = key, value, "was applied, but no such swap was acknowledged or is indeterminate"
 
-    def _lose(self, swap: Operation, why: str) -> None:
+    def _count_lost(self, swap: Operation, why: str) -> None:
         self.lost += 1
-        self.first = self.first or (swap.key, swap.value, why)
+        self.first_violation = self.first_violation or (swap.key, swap.value, why)
 
 
 def check_counters(history: RunHistory) -> Finding | None:
@@ -119,7 +119,7 @@ def check_counters(history: RunHistory) -> Finding | None:
     reads = list(history.log.of(Kind.GET, Kind.LIST, namespace=any_swap.namespace))
     complete = any(read.kind is Kind.LIST for read in reads)
     tally = _Tally(history, {read.key: read.value for read in reads if read.kind is Kind.GET} if complete else None)
-    swapped, conflicts, unknown = (tally.outcomes[outcome] for outcome in _OUTCOME_WORDS)
+    swapped, conflicts, unknown = (tally.outcomes[outcome] for outcome in _OUTCOME_TEXT)
     metrics: dict[str, int | float | str | None] = {
         "swapped": swapped,
         "conflicts": conflicts,
@@ -128,13 +128,15 @@ def check_counters(history: RunHistory) -> Finding | None:
     metrics |= {"lost": tally.lost, "doubled": tally.doubled}
     counts = f"({swapped:,} swapped, {conflicts:,} conflicts, {unknown:,} indeterminate)"
     updates = f"{tally.lost:,} lost and {tally.doubled:,} doubled updates"
-    if tally.first is not None:
-        evidence = _evidence(history, *tally.first)
-        return Finding(CHECK, Status.FAILED, f"{updates} {counts}", brief=updates, metrics=metrics, evidence=evidence)
+    if tally.first_violation is not None:
+        evidence = _evidence(history, *tally.first_violation)
+        return Finding(
+            CHECK, FindingStatus.FAILED, f"{updates} {counts}", brief=updates, metrics=metrics, evidence=evidence
+        )
     if not (complete and swapped):
         why = "no swap succeeded" if complete else "the final values were not read"
-        return Finding(CHECK, Status.INCONCLUSIVE, f"{why} {counts}", metrics=metrics)
-    return Finding(CHECK, Status.PASSED, f"{updates} {counts}", metrics=metrics)
+        return Finding(CHECK, FindingStatus.INCONCLUSIVE, f"{why} {counts}", metrics=metrics)
+    return Finding(CHECK, FindingStatus.PASSED, f"{updates} {counts}", metrics=metrics)
 
 
 def _evidence(history: RunHistory, key: str, value: int, why: str) -> Evidence:
@@ -144,10 +146,10 @@ def _evidence(history: RunHistory, key: str, value: int, why: str) -> Evidence:
     notes = [f"{key}: the swap from {value - 1:,} to {value:,} {why}."]
     bars = []
     for swap in sorted(swaps, key=lambda swap: swap.start):
-        label = f"cas {swap.value - 1}→{swap.value} {_OUTCOME_WORDS.get(swap.outcome, 'failed')}"
+        label = f"cas {swap.value - 1}→{swap.value} {_OUTCOME_TEXT.get(swap.outcome, 'failed')}"
         bars.append(Bar(f"user {swap.client}", swap.start, swap.end, label, swap.ok and swap.value == value))
         if bars[-1].violation:
-            when = f"{swap.end - history.started:.2f} s into the run{after_fault(history.faults, swap.end)}"
+            when = f"{swap.end - history.started:.2f} s into the run{after_fault_text(history.faults, swap.end)}"
             notes.append(f"{host(swap.node)} acknowledged it to user {swap.client} {when}.")
     faults = fault_bars(history.faults, bars[0].start, history.ended) if bars else []
     return Evidence(tuple(notes), (*bars, *faults))

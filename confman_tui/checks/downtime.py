@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.history.finding import Finding, Status
+from confman_tui.history.finding import Finding, FindingStatus
 
 CHECK = "write downtime"
 
@@ -13,5 +13,5 @@ def downtime_finding(outages_s: Sequence[float]) -> Finding:
     """Return a finding from the lengths of the periods in which the cluster accepted no write."""
     count, longest = len(outages_s), max(outages_s, default=0.0)
     summary = f"{longest:.2f} s" + f" max, {sum(outages_s):.2f} s total in {count:,} outages" * (count > 1)
-    status = Status.WARNING if count else Status.PASSED
+    status = FindingStatus.WARNING if count else FindingStatus.PASSED
     return Finding(CHECK, status, summary if count else "none", metrics={"outages": count, "max_s": longest})

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 from confman_tui.cluster.health.model import ClusterHealth, Problem, Role
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import ClusterView, NodeState
-from confman_tui.history.finding import Finding, Status
+from confman_tui.history.finding import Finding, FindingStatus
 
 CHECK = "end state"
 UNRECOVERED_S = 2.0
@@ -63,4 +63,4 @@ def end_state_finding(
         problems.insert(0, ("writes did not resume", f"no write was accepted in the last {open_outage_s:.1f} s"))
     if not problems:
         return None
-    return Finding(CHECK, Status.WARNING, "; ".join(text for _, text in problems), brief=problems[0][0])
+    return Finding(CHECK, FindingStatus.WARNING, "; ".join(text for _, text in problems), brief=problems[0][0])

@@ -18,7 +18,7 @@ def fault_bars(faults: Sequence[Fault], start: float, end: float) -> list[Bar]:
     return [Bar(fault.node, fault.at, fault.at, str(fault.kind)) for fault in faults if start <= fault.at <= end][-4:]
 
 
-def after_fault(faults: Sequence[Fault], at: float) -> str:
+def after_fault_text(faults: Sequence[Fault], at: float) -> str:
     """Return a clause that places a moment after the latest fault or recovery; empty if there was none."""
     latest = next((fault for fault in reversed(faults) if fault.at <= at), None)
     return f", {at - latest.at:.2f} s after {latest.kind} {host(latest.node)}" if latest else ""

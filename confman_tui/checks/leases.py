@@ -10,20 +10,20 @@ from collections import Counter
 from dataclasses import dataclass
 from enum import StrEnum
 
-from confman_tui.checks.fault_context import after_fault, fault_bars, host
+from confman_tui.checks.fault_context import after_fault_text, fault_bars, host
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.core.percentiles import nearest_ranks
-from confman_tui.history.finding import Bar, Evidence, Finding, Status
+from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import FINAL, LEASE_KINDS, is_announcement
 from confman_tui.systems.streams.interface import LeaseState
 
 _CLOCK_DRIFT = 0.01
 """By how much a server's clock may run faster than ours."""
-_SHOWN = 4
+_MAX_EXAMPLES = 4
 
 
-class Ending(StrEnum):
+class LeaseLoss(StrEnum):
     """How a lease was lost, worst first. The values are the names of their counts in JSON."""
 
     REVOKED = "revoked_early"
@@ -32,18 +32,21 @@ class Ending(StrEnum):
     NODE_REMOVED = "node_removed"
 
 
-_TEXT = {
-    Ending.REVOKED: "revoked despite an acknowledged renewal",
-    Ending.UNEXPLAINED: "ended early, perhaps with their node (the token needs node:read to tell)",
-    Ending.EXPIRED: "expired because renewals couldn't get through",
-    Ending.NODE_REMOVED: "ended because Consul removed their node",
+_LOSS_TEXT = {
+    LeaseLoss.REVOKED: "revoked despite an acknowledged renewal",
+    LeaseLoss.UNEXPLAINED: "ended early, perhaps with their node (the token needs node:read to tell)",
+    LeaseLoss.EXPIRED: "expired because renewals couldn't get through",
+    LeaseLoss.NODE_REMOVED: "ended because Consul removed their node",
 }
-_EARLY: dict[int, Ending] = {LeaseState.GONE: Ending.REVOKED, LeaseState.GONE_UNEXPLAINED: Ending.UNEXPLAINED}
+_EARLY_LOSS_BY_STATE: dict[int, LeaseLoss] = {
+    LeaseState.GONE: LeaseLoss.REVOKED,
+    LeaseState.GONE_UNEXPLAINED: LeaseLoss.UNEXPLAINED,
+}
 
 
 @dataclass(slots=True)
 class _Lease:
-    promise: Operation
+    last_acknowledged: Operation
     """The last acknowledged grant or renewal."""
     denial: Operation | None = None
     """The first later renewal that reported the lease gone."""
@@ -52,7 +55,7 @@ class _Lease:
 
     @property
     def covered_until(self) -> float:
-        return self.promise.start + self.promise.revision * (1 - _CLOCK_DRIFT)
+        return self.last_acknowledged.start + self.last_acknowledged.revision * (1 - _CLOCK_DRIFT)
 
 
 class LeaseAudit:
@@ -64,29 +67,29 @@ class LeaseAudit:
         """The longest time between two acknowledged renewals of one lease."""
         self.latencies = Counter[int]()
         """A histogram of acknowledged renewals' latencies, in units of 10 µs."""
-        self.lost: dict[Ending, list[_Lease]] = {ending: [] for ending in Ending}
+        self.lost: dict[LeaseLoss, list[_Lease]] = {loss: [] for loss in LeaseLoss}
         self.settled: set[int] = set()
         """The holders whose lease's final state is known."""
-        self._held: dict[str, _Lease] = {}
+        self._active: dict[str, _Lease] = {}
 
     def alive(self, at: float) -> int:
         """Return how many leases a renewal covers at this moment."""
-        return sum(lease.denial is None and lease.covered_until > at for lease in self._held.values())
+        return sum(lease.denial is None and lease.covered_until > at for lease in self._active.values())
 
-    def take(self, operation: Operation) -> None:
-        lease = self._held.get(operation.key)
+    def add(self, operation: Operation) -> None:
+        lease = self._active.get(operation.key)
         if is_announcement(operation):
             self.expected = operation.value
         elif operation.kind is Kind.LEASE_GRANT:
             self.granted += 1
             self.ttl_s = max(self.ttl_s, operation.revision)
-            self._held[operation.key] = _Lease(operation)
+            self._active[operation.key] = _Lease(operation)
         elif lease is not None and operation.kind is Kind.LEASE_RENEW:
-            self._renewed(lease, operation)
+            self._add_renewal(lease, operation)
         elif lease is not None and operation.ok:
-            self._checked(lease, operation)
+            self._add_check(lease, operation)
 
-    def _renewed(self, lease: _Lease, renewal: Operation) -> None:
+    def _add_renewal(self, lease: _Lease, renewal: Operation) -> None:
         if not renewal.ok:
             self.failed += 1
             lease.failed += 1
@@ -94,22 +97,22 @@ class LeaseAudit:
             lease.denial = lease.denial or renewal
         else:
             self.latencies[round((renewal.end - renewal.start) * 1e5)] += 1
-            self.longest_gap_s = max(self.longest_gap_s, renewal.end - lease.promise.end)
-            self._held[renewal.key] = _Lease(renewal)
+            self.longest_gap_s = max(self.longest_gap_s, renewal.end - lease.last_acknowledged.end)
+            self._active[renewal.key] = _Lease(renewal)
             if renewal.value == FINAL:
                 self.settled.add(renewal.client)
 
-    def _checked(self, lease: _Lease, check: Operation) -> None:
+    def _add_check(self, lease: _Lease, check: Operation) -> None:
         if check.revision == LeaseState.ALIVE:
             lease.denial = None
             return
         lease.denial = lease.denial or check
         early = lease.denial.end < lease.covered_until
         if check.revision == LeaseState.NODE_REMOVED:
-            ending = Ending.NODE_REMOVED
+            loss = LeaseLoss.NODE_REMOVED
         else:
-            ending = _EARLY.get(check.revision, Ending.UNEXPLAINED) if early else Ending.EXPIRED
-        self.lost[ending].append(self._held.pop(check.key))
+            loss = _EARLY_LOSS_BY_STATE.get(check.revision, LeaseLoss.UNEXPLAINED) if early else LeaseLoss.EXPIRED
+        self.lost[loss].append(self._active.pop(check.key))
         if check.value == FINAL:
             self.settled.add(check.client)
 
@@ -118,24 +121,27 @@ def check_leases(history: RunHistory) -> Finding | None:
     """Return the finding on a run's leases or sessions, or None if it had none."""
     audit = LeaseAudit()
     for operation in history.log.of(*LEASE_KINDS):
-        audit.take(operation)
+        audit.add(operation)
     if not audit.expected:
         return None
     noun = "sessions" if history.system == "consul" else "leases"
-    lost = {ending: len(leases) for ending, leases in audit.lost.items()}
+    lost = {loss: len(leases) for loss, leases in audit.lost.items()}
     unsettled = max(0, audit.expected - len(audit.settled))
-    parts = [f"{count:,} {_TEXT[ending]}" for ending, count in lost.items() if count]
+    parts = [f"{count:,} {_LOSS_TEXT[loss]}" for loss, count in lost.items() if count]
     parts += [f"{unsettled:,} could not be checked after the run"] if unsettled else []
-    if unsent := sum(not lease.failed for lease in audit.lost[Ending.EXPIRED]):
+    if unsent := sum(not lease.failed for lease in audit.lost[LeaseLoss.EXPIRED]):
         parts.append(f"for {unsent:,} of them this program sent no renewal in time")
-    if lost[Ending.REVOKED]:
-        status, brief = Status.FAILED, f"{noun} revoked early"
-    elif unsettled or lost[Ending.UNEXPLAINED]:
-        status, brief = Status.INCONCLUSIVE, f"{noun} not checked"
+    if lost[LeaseLoss.REVOKED]:
+        status, brief = FindingStatus.FAILED, f"{noun} revoked early"
+    elif unsettled or lost[LeaseLoss.UNEXPLAINED]:
+        status, brief = FindingStatus.INCONCLUSIVE, f"{noun} not checked"
     elif parts:
-        status, brief = Status.WARNING, f"{noun} {'expired' if lost[Ending.EXPIRED] else 'ended with their node'}"
+        status, brief = (
+            FindingStatus.WARNING,
+            f"{noun} {'expired' if lost[LeaseLoss.EXPIRED] else 'ended with their node'}",
+        )
     else:
-        status, brief = Status.PASSED, ""
+        status, brief = FindingStatus.PASSED, ""
         parts = [
             "all kept alive",
             f"longest renewal gap {audit.longest_gap_s:.2f} s",
@@ -150,7 +156,7 @@ def check_leases(history: RunHistory) -> Finding | None:
         "renewal_p50_ms": ranks[0],
         "renewal_p99_ms": ranks[1],
         "longest_renewal_gap_s": round(audit.longest_gap_s, 3),
-        **{ending.value: count for ending, count in lost.items()},
+        **{loss.value: count for loss, count in lost.items()},
         "unchecked": unsettled,
     }
     summary = f"{'; '.join(parts)} ({noun} held: {audit.expected:,}, TTL {audit.ttl_s} s)"
@@ -159,22 +165,22 @@ def check_leases(history: RunHistory) -> Finding | None:
 
 def _evidence(audit: LeaseAudit, history: RunHistory) -> Evidence:
     """Show the first few leases of the worst kind of loss."""
-    ending = next((ending for ending in Ending if audit.lost[ending]), None)
-    if ending is None:
+    loss = next((loss for loss in LeaseLoss if audit.lost[loss]), None)
+    if loss is None:
         return Evidence()
     notes, bars = [], []
-    for lease in audit.lost[ending][:_SHOWN]:
-        promise, denial = lease.promise, lease.denial or lease.promise
+    for lease in audit.lost[loss][:_MAX_EXAMPLES]:
+        promise, denial = lease.last_acknowledged, lease.denial or lease.last_acknowledged
         verb = "granted" if promise.kind is Kind.LEASE_GRANT else "renewed"
         failed = f" Failed renewals in between: {lease.failed}." if lease.failed else ""
         notes.append(
             f"{promise.key}: {verb} for {promise.revision} s through {host(promise.node)} at "
             f"{promise.start - history.started:.2f} s; {host(denial.node)} reported it gone "
-            f"{denial.end - promise.start:.2f} s later{after_fault(history.faults, denial.end)}.{failed}"
+            f"{denial.end - promise.start:.2f} s later{after_fault_text(history.faults, denial.end)}.{failed}"
         )
         bars += [
             Bar(promise.key, promise.start, promise.start + promise.revision, f"{verb} for {promise.revision} s"),
-            Bar(promise.key, denial.end, denial.end, "gone", ending is Ending.REVOKED),
+            Bar(promise.key, denial.end, denial.end, "gone", loss is LeaseLoss.REVOKED),
         ]
     faults = fault_bars(history.faults, bars[0].start - 3 * audit.ttl_s, bars[-1].end)
     return Evidence(tuple(notes), (*faults, *bars))

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from confman_tui.checks.reads.evidence import unexplained
-from confman_tui.core.errors import EXIT_UNEXPLAINED_READ
-from confman_tui.history.finding import Finding, Status
+from confman_tui.checks.reads.evidence import violation_evidence
+from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
+from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.jepsen import ParsedHistory
-from confman_tui.history.linearizability import MOST_STEPS, Search
+from confman_tui.history.linearizability import MAX_STEPS, Search
 from confman_tui.history.operation import NO_VALUE
 from confman_tui.history.register import apply, history_of
 
@@ -22,24 +22,24 @@ def check_linearizable(parsed: ParsedHistory) -> Finding:
     registers, total = len(parsed.registers), sum(map(len, parsed.registers.values()))
     size = f"{total:,} operation{'s' * (total != 1)} on {registers:,} register{'s' * (registers != 1)}"
     passed = Finding(
-        CHECK, Status.PASSED, f"linearizable ({size})", metrics={"operations": total, "registers": registers}
+        CHECK, FindingStatus.PASSED, f"linearizable ({size})", metrics={"operations": total, "registers": registers}
     )
-    spare, undecided, values = MOST_STEPS, 0, list(parsed.values)
+    spare, undecided, values = MAX_STEPS, 0, list(parsed.values)
     for operations in parsed.registers.values():
         search, own = Search(history_of(operations), NO_VALUE, apply), _STEPS_PER_OPERATION * len(operations)
         verdict = search.run(spare + own)
         spare = max(0, spare - max(0, search.steps - own))
         undecided += verdict is None
         if verdict is False:
-            evidence = unexplained(search.culprit, operations, lambda value: values[value][:20])
+            evidence = violation_evidence(search.culprit, operations, lambda value: values[value][:20])
             return replace(
                 passed,
-                status=Status.FAILED,
+                status=FindingStatus.FAILED,
                 summary=f"not linearizable at line {search.culprit.end} ({size})",
-                exit_code=EXIT_UNEXPLAINED_READ,
+                exit_code=EXIT_NOT_LINEARIZABLE,
                 evidence=replace(evidence, origin=0.0, unit="line"),
             )
     if undecided:
-        summary = f"undecided: the search gave up on {undecided:,} after {MOST_STEPS:,} steps ({size})"
-        return replace(passed, status=Status.INCONCLUSIVE, summary=summary)
+        summary = f"undecided: the search gave up on {undecided:,} after {MAX_STEPS:,} steps ({size})"
+        return replace(passed, status=FindingStatus.INCONCLUSIVE, summary=summary)
     return passed

@@ -6,8 +6,8 @@ from collections import deque
 from collections.abc import Callable
 from threading import RLock
 
-from confman_tui.checks.stuck_writes import STUCK_S, SlowWrite
-from confman_tui.cluster.downtime.gaps import Drained, WriteStream
+from confman_tui.checks.stuck_writes import STALL_THRESHOLD_S, SlowWrite
+from confman_tui.cluster.downtime.gaps import WriteActivity, WriteStream
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import WRITES, Kind, Operation
@@ -15,7 +15,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 _SERVED = frozenset((WriteOutcome.ACKNOWLEDGED, WriteOutcome.CONFLICT))
-_SLOW_KEPT = 10_000
+_MAX_SLOW_WRITES = 10_000
 
 
 class HistoryRecorder:
@@ -31,8 +31,8 @@ class HistoryRecorder:
         self.stream = WriteStream(times.set_started if times is not None else None)
         self.trouble = on_trouble
         """Called on the load's thread when a request failed or is late, at most some twenty times a second."""
-        self.slow: deque[SlowWrite] = deque(maxlen=_SLOW_KEPT)
-        """The load's latest writes that took longer than `STUCK_S`."""
+        self.slow: deque[SlowWrite] = deque(maxlen=_MAX_SLOW_WRITES)
+        """The load's latest writes that took longer than `STALL_THRESHOLD_S`."""
         self.on_writes: Callable[[list[Operation]], None] = lambda writes: None
         """Called on any thread with each batch of writes, whatever their outcome."""
         self._times = times
@@ -59,7 +59,7 @@ class HistoryRecorder:
         with self._lock:
             self._log.extend([operation])
 
-    def drain(self, now: float) -> Drained:
+    def drain(self, now: float) -> WriteActivity:
         """Flush the queue, and return the result of `WriteStream.drain`."""
         self.settle(wait=True)
         return self.stream.drain(now)
@@ -73,12 +73,12 @@ class HistoryRecorder:
                 operations = [take() for _ in range(len(self._queue))]
                 writes = [one for one in operations if one.kind in WRITES]
                 self.on_writes(writes)
-                self._measure(writes)
+                self._feed_write_stream(writes)
                 self._log.extend([one for one in operations if one.kind is not probe])
             finally:
                 self._lock.release()
 
-    def _measure(self, writes: list[Operation]) -> None:
+    def _feed_write_stream(self, writes: list[Operation]) -> None:
         acks = [(one.end, one.start, one.due or one.start, one.node) for one in writes if one.outcome in _SERVED]
         self.stream.acknowledged_all(acks)
         if acks and self._times is not None:
@@ -88,5 +88,5 @@ class HistoryRecorder:
                 self.stream.withdraw(one.start)
             elif one.outcome not in _SERVED:
                 self.stream.evidence.failed(one.start, one.node)
-        slow = [one for one in writes if one.end - one.start > STUCK_S and one.namespace != PROBE_NAMESPACE]
+        slow = [one for one in writes if one.end - one.start > STALL_THRESHOLD_S and one.namespace != PROBE_NAMESPACE]
         self.slow.extend([(one.start, one.end, one.node) for one in slow])

@@ -11,18 +11,18 @@ from dataclasses import replace
 
 from confman_tui.cluster.elections import Election
 
-STUCK_S = 1.0
+STALL_THRESHOLD_S = 1.0
 """A write is stalled if it still has no response this long after the first acknowledged write."""
 _QUIET_S = 1.0
 """Stalled writes end one after another; they are reported once none has ended for this long."""
-_LONGEST_S = 130.0
+_MAX_REQUEST_S = 130.0
 """The longest request timeout, plus a margin."""
 
 SlowWrite = tuple[float, float, str]
 """A write's start time, end time and node."""
 
 
-class StuckWrites:
+class StalledWriteCounter:
     """Adds stalled writes to elections. Such writes may end after the election's other metrics are known."""
 
     def __init__(self, slow: Collection[SlowWrite]) -> None:
@@ -33,12 +33,12 @@ class StuckWrites:
         self.load_ended = False
         """Set when no write is in flight any more: nothing is left to wait for."""
 
-    def counted(self, election: Election) -> Election:
+    def with_stalled_writes(self, election: Election) -> Election:
         """Return the election with the stalled writes that have ended so far."""
         if election.first_write_s is None:
             return election
         again = election.origin + election.first_write_s
-        stuck = [one for one in tuple(self._slow) if one[0] < again < one[1] - STUCK_S]
+        stuck = [one for one in tuple(self._slow) if one[0] < again < one[1] - STALL_THRESHOLD_S]
         if stuck:
             node = " ".join(sorted({one[2] for one in stuck}))
             longest = max(ended - sent for sent, ended, _ in stuck)
@@ -46,15 +46,15 @@ class StuckWrites:
         self._waiting[election.origin] = election
         return election
 
-    def late(self, now: float) -> tuple[Election, ...]:
+    def updated_elections(self, now: float) -> tuple[Election, ...]:
         """Return the elections that have gained stalled writes since they were last returned."""
         found = []
         newest = max((ended for _, ended, _ in tuple(self._slow)), default=now)
         for known in tuple(self._waiting.values()):
-            if now - known.origin > _LONGEST_S:
+            if now - known.origin > _MAX_REQUEST_S:
                 del self._waiting[known.origin]
             elif self.load_ended or now - newest > _QUIET_S:
-                election = self.counted(known)
+                election = self.with_stalled_writes(known)
                 found += [election] if election.stuck_writes > known.stuck_writes else []
         self.load_ended = False
         return tuple(found)

@@ -10,15 +10,15 @@ from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 
-from confman_tui.checks.fault_context import after_fault, fault_bars, host
+from confman_tui.checks.fault_context import after_fault_text, fault_bars, host
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.core.percentiles import nearest_ranks
-from confman_tui.history.finding import Bar, Evidence, Finding, Status
+from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import FINAL, WATCH_KINDS, is_announcement
 from confman_tui.history.write_outcome import WriteOutcome
 
-_SHOWN = 5
+_MAX_EXAMPLES = 5
 _VIOLATIONS = {
     "missing": "missing",
     "duplicated": "duplicated",
@@ -37,22 +37,22 @@ class WatchTimes:
         self.silence = Bar("", 0.0, 0.0, "no events")
         """The longest time between two events of a watcher, with the member that fell silent."""
         self._opened: dict[int, float] = {}
-        self._given_up: set[int] = set()
+        self._failed_values: set[int] = set()
         self._last: dict[int, Operation] = {}
 
-    def take(self, operation: Operation) -> float | None:
+    def add(self, operation: Operation) -> float | None:
         """Add an operation. Return its latency in seconds if it is an event that counts for its member."""
         if operation.kind is Kind.WATCH_OPEN:
             self._opened[operation.client] = operation.start
         elif operation.kind is Kind.WATCH_PUT and not operation.ok:
-            self._given_up.add(operation.value)
+            self._failed_values.add(operation.value)
         if operation.kind is not Kind.WATCH_EVENT or operation.start == operation.end:
             return None
-        self._extend(self._last.get(operation.client, operation), operation.end)
+        self._update_silence(self._last.get(operation.client, operation), operation.end)
         self._last[operation.client] = operation
         latency = operation.end - operation.start
         self.latencies[""][round(latency * 1e5)] += 1
-        if operation.start < self._opened.get(operation.client, 0.0) or operation.value in self._given_up:
+        if operation.start < self._opened.get(operation.client, 0.0) or operation.value in self._failed_values:
             return None  # the watcher is catching up, or the write was stalled: this member did not cause the delay
         self.latencies[operation.node][round(latency * 1e5)] += 1
         return latency
@@ -60,10 +60,10 @@ class WatchTimes:
     def longest_silence_s(self, until: float) -> float:
         """Return the longest silence, including silences that still last at ``until``."""
         for last in self._last.values():
-            self._extend(last, until)
+            self._update_silence(last, until)
         return self.silence.end - self.silence.start
 
-    def _extend(self, last: Operation, until: float) -> None:
+    def _update_silence(self, last: Operation, until: float) -> None:
         if until - last.end > self.silence.end - self.silence.start:
             self.silence = Bar(last.node, last.end, until, "no events")
 
@@ -79,7 +79,7 @@ class _Position:
     """Skipped revisions that arrived later."""
 
 
-class _Delivery:
+class _DeliveryAudit:
     """Compares each watcher's events with all changes known: the acknowledged ones, and those that anyone saw."""
 
     def __init__(self, history: RunHistory) -> None:
@@ -92,19 +92,19 @@ class _Delivery:
         """The revision of each number whose write was acknowledged."""
         self._positions: dict[int, _Position] = {}
         for operation in history.log.of(*WATCH_KINDS):
-            self._learn(operation)
+            self._collect_change(operation)
         self._revisions = sorted(self._values)
         for operation in history.log.of(Kind.WATCH_OPEN, Kind.WATCH_EVENT):
             if operation.kind is Kind.WATCH_EVENT:
-                self._event(operation)
+                self._check_event(operation)
             elif not is_announcement(operation):
-                self._opened(operation)
+                self._check_open(operation)
         for position in self._positions.values():
             self._count_missing(position)
         done = sum(0 < self.final <= position.revision for position in self._positions.values())
         self.counts["unchecked"] = max(0, self.watchers - done)
 
-    def _learn(self, operation: Operation) -> None:
+    def _collect_change(self, operation: Operation) -> None:
         if is_announcement(operation):
             self.watchers, self.every_event = operation.value, bool(operation.revision)
         elif operation.kind is Kind.WATCH_EVENT:
@@ -115,7 +115,7 @@ class _Delivery:
             self._acknowledged[operation.value] = operation.revision
             self.final = operation.revision if operation.client == FINAL else self.final
 
-    def _opened(self, operation: Operation) -> None:
+    def _check_open(self, operation: Operation) -> None:
         position = self._positions.get(operation.client)
         if position is None:
             self._positions[operation.client] = _Position(operation.revision)
@@ -125,7 +125,7 @@ class _Delivery:
         else:
             self.counts["resumed" if operation.ok else "moved_at_end"] += 1
 
-    def _event(self, event: Operation) -> None:
+    def _check_event(self, event: Operation) -> None:
         revision, written = event.revision, self._values[event.revision]
         position = self._positions.setdefault(event.client, _Position(0))
         self.counts["events"] += 1
@@ -159,17 +159,17 @@ class _Delivery:
 
     def _violation(self, kind: str, event: Operation, text: str, count: int = 1) -> None:
         self.counts[kind] += count
-        if len(self.examples) < _SHOWN:
+        if len(self.examples) < _MAX_EXAMPLES:
             self.examples.append((event, text))
 
 
 def check_watches(history: RunHistory) -> Finding | None:
     """Return the finding on a run's watches, or None if it had none."""
-    delivery, times = _Delivery(history), WatchTimes()
+    delivery, times = _DeliveryAudit(history), WatchTimes()
     if not delivery.watchers:
         return None
     for operation in history.log.of(*WATCH_KINDS):
-        times.take(operation)
+        times.add(operation)
     silence_s = round(times.longest_silence_s(history.ended), 3)
     names = ("writes", "events", *_VIOLATIONS, "resumed", "compacted", "moved_at_end", "unchecked")
     metrics: dict[str, int | float | str | None] = {"watchers": delivery.watchers}
@@ -188,34 +188,38 @@ def check_watches(history: RunHistory) -> Finding | None:
             notes.append(f"{host(node)}: write-to-event p50 {p50:,.1f} ms, p99 {p99:,.1f} ms, max {worst:,.1f} ms.")
         else:
             summary += f"; write-to-event p99 {p99:,.1f} ms; longest silence {silence_s:.2f} s"
-    evidence = _violations(delivery, history) if delivery.examples else _silence(times.silence, notes, history)
+    evidence = (
+        _violation_evidence(delivery, history)
+        if delivery.examples
+        else _silence_evidence(times.silence, notes, history)
+    )
     return Finding("watches", status, summary, brief=brief, metrics=metrics, evidence=evidence)
 
 
-def _verdict(delivery: _Delivery) -> tuple[Status, str, str]:
+def _verdict(delivery: _DeliveryAudit) -> tuple[FindingStatus, str, str]:
     counts = delivery.counts
     events, watchers = f"{counts['events']:,} events", f"of {delivery.watchers:,} watchers"
     if found := [f"{counts[name]:,} {text}" for name, text in _VIOLATIONS.items() if counts[name]]:
-        return Status.FAILED, "watch violation", f"{events}: {', '.join(found)}"
+        return FindingStatus.FAILED, "watch violation", f"{events}: {', '.join(found)}"
     if counts["unchecked"]:
         text = f"{counts['unchecked']:,} {watchers} did not catch up after the run"
-        return Status.INCONCLUSIVE, "watches not checked", text
+        return FindingStatus.INCONCLUSIVE, "watches not checked", text
     if counts["compacted"]:
         return (
-            Status.WARNING,
+            FindingStatus.WARNING,
             "events compacted",
             f"{events}; {counts['compacted']:,} more were compacted before delivery",
         )
     if counts["moved_at_end"]:
-        return Status.WARNING, "silent watch", f"{events}; the last ones came only after leaving a silent member"
+        return FindingStatus.WARNING, "silent watch", f"{events}; the last ones came only after leaving a silent member"
     promise = "none missing, duplicated or out of order" if delivery.every_event else "all as written, newest delivered"
-    return Status.PASSED, "", f"{events}, {promise}"
+    return FindingStatus.PASSED, "", f"{events}, {promise}"
 
 
-def _violations(delivery: _Delivery, history: RunHistory) -> Evidence:
+def _violation_evidence(delivery: _DeliveryAudit, history: RunHistory) -> Evidence:
     notes = [
         f"Watcher {event.client} on {host(event.node)} {text} "
-        f"(at {event.end - history.started:.2f} s{after_fault(history.faults, event.end)})."
+        f"(at {event.end - history.started:.2f} s{after_fault_text(history.faults, event.end)})."
         for event, text in delivery.examples
     ]
     bars = [Bar(f"watcher {event.client}", event.start, event.end, text, True) for event, text in delivery.examples]
@@ -223,7 +227,7 @@ def _violations(delivery: _Delivery, history: RunHistory) -> Evidence:
     return Evidence(tuple(notes), (*faults, *bars))
 
 
-def _silence(silence: Bar, notes: list[str], history: RunHistory) -> Evidence:
+def _silence_evidence(silence: Bar, notes: list[str], history: RunHistory) -> Evidence:
     """Return the notes, plus the longest silence if it began with a fault."""
     faults = fault_bars(history.faults, silence.start - 1.0, silence.end)
     if not faults:

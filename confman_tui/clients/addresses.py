@@ -15,22 +15,22 @@ from urllib.parse import urlsplit
 from confman_tui.core.errors import UsageError
 from confman_tui.systems import CONFMAN, SYSTEMS
 
-DEFAULT_ENTRY = f"http://127.0.0.1:{CONFMAN.facts.ports[0]}"
+DEFAULT_ENDPOINT = f"http://127.0.0.1:{CONFMAN.facts.ports[0]}"
 MAX_NODES = 9
 
 _SCHEME_PORTS = {"http": 80, "https": 443}
-_EXAMPLE = f"write it as {DEFAULT_ENTRY}"
-_LONGEST = 300
+_EXAMPLE = f"write it as {DEFAULT_ENDPOINT}"
+_MAX_ADDRESS_CHARS = 300
 # RFC 1123 labels, and the underscore that container networks put into names.
 _LABEL = re.compile(r"(?!-)[a-z0-9_-]{1,63}(?<!-)")
 
 
-def _shown(text: str) -> str:
+def _quote_for_display(text: str) -> str:
     plain = "".join(char if char.isprintable() else "?" for char in text)
     return repr(plain if len(plain) <= 80 else plain[:79] + "…")
 
 
-def _host(raw: str, shown: str) -> str:
+def _normalise_host(raw: str, shown: str) -> str:
     host = raw.lower()
     if ":" in host:
         try:
@@ -46,7 +46,7 @@ def _host(raw: str, shown: str) -> str:
 def parse_node(text: str) -> str:
     """Return a node's normalised base URL. Raise UsageError unless the text is ``http(s)://host[:port]``."""
     stripped = text.strip()
-    shown = _shown(stripped)
+    shown = _quote_for_display(stripped)
     scheme, separator, rest = stripped.partition("://")
     scheme = scheme.lower()
     if "@" in stripped:
@@ -69,7 +69,7 @@ def parse_node(text: str) -> str:
         raw_host = parts.hostname or ""
     except ValueError:
         raise UsageError(f"the address {shown} is malformed: {_EXAMPLE}") from None
-    host = _host(raw_host, shown)
+    host = _normalise_host(raw_host, shown)
     bare = authority.rpartition("]")[2] if authority.startswith("[") else authority
     if authority.startswith("[") and bare and not bare.startswith(":"):
         raise UsageError(f"the address {shown} is malformed: {_EXAMPLE}")
@@ -87,11 +87,11 @@ def normalise(text: str) -> str | None:
     if not separator:
         return None
     address = f"{scheme}://{re.split('[/?#]', rest, maxsplit=1)[0]}"
-    return _parsed(address) if len(address) <= _LONGEST else None
+    return _parse_or_none(address) if len(address) <= _MAX_ADDRESS_CHARS else None
 
 
 @lru_cache(maxsize=64)  # each poll names the leader
-def _parsed(address: str) -> str | None:
+def _parse_or_none(address: str) -> str | None:
     try:
         return parse_node(address)
     except UsageError:
@@ -125,16 +125,16 @@ def parse_nodes(text: str) -> tuple[str, ...]:
     return tuple(nodes)
 
 
-def default_nodes(entry: str) -> tuple[str, ...]:
+def default_nodes(endpoint: str) -> tuple[str, ...]:
     """Return a URL on the endpoint's host for each default port of the system that uses the endpoint's port. Raise
     UsageError if that is no system's default port."""
-    entry = parse_node(entry)
-    base = entry.rpartition(":")[0]
+    endpoint = parse_node(endpoint)
+    base = endpoint.rpartition(":")[0]
     for system in SYSTEMS.values():
-        if port_of(entry) in system.facts.ports:
+        if port_of(endpoint) in system.facts.ports:
             return tuple(f"{base}:{port}" for port in system.facts.ports)
     ports = ", ".join(str(port) for system in SYSTEMS.values() for port in system.facts.ports)
-    raise UsageError(f"{entry} is not on one of the default ports {ports}: name the nodes with --nodes URL,URL,URL")
+    raise UsageError(f"{endpoint} is not on one of the default ports {ports}: name the nodes with --nodes URL,URL,URL")
 
 
 def check_resolves(node: str) -> None:
@@ -143,7 +143,7 @@ def check_resolves(node: str) -> None:
     try:
         socket.getaddrinfo(host, port_of(node), type=socket.SOCK_STREAM)
     except (OSError, UnicodeError):
-        raise UsageError(f"the host {_shown(host)} of {node} does not resolve to an address") from None
+        raise UsageError(f"the host {_quote_for_display(host)} of {node} does not resolve to an address") from None
 
 
 def is_loopback(node: str) -> bool:

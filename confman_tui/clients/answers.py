@@ -9,14 +9,14 @@ from confman_tui.clients.api import (
     KeyReadOnlyError,
     KeyRefusedError,
     NoLeaderError,
-    NotConfmanError,
     NotReplicatedError,
     RedirectedAgainError,
     RedirectedAwayError,
     RejectedError,
+    UnknownSystemError,
 )
-from confman_tui.clients.http_failures import GATEWAY, plain
-from confman_tui.clients.redirects import FOLLOWED, NO_LOCATION, cleaned
+from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, printable_line
+from confman_tui.clients.redirects import FOLLOWED_STATUSES, NO_LOCATION, format_location
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems.interface import Meaning, Outcome, System
 
@@ -33,7 +33,7 @@ _ERRORS: dict[Meaning, tuple[type[ClusterError], str]] = {
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class NodeResponse:
     """A node's response with its complete body."""
 
     node: str
@@ -43,38 +43,40 @@ class Answer:
     outcome: Outcome
 
 
-def error_of(answer: Answer, name: str, system: System) -> ClusterError:
+def error_of(response: NodeResponse, name: str, system: System) -> ClusterError:
     """Return the error for an unexpected response. ``name`` is the node's name in the message."""
-    meaning, _, text = answer.outcome
-    if meaning not in _ERRORS and (answer.status >= 500 or answer.status == 429):
-        text = text or plain(answer.body[:1024].decode("utf-8", "replace")) or "no reason given"
-        passing = answer.status in (429, *GATEWAY)
-        return (NotReplicatedError if passing else RejectedError)(f"{answer.status} from {name}: {text}")
+    meaning, _, text = response.outcome
+    if meaning not in _ERRORS and (response.status >= 500 or response.status == 429):
+        text = text or printable_line(response.body[:1024].decode("utf-8", "replace")) or "no reason given"
+        transient = response.status in (429, *PROXY_ERROR_STATUSES)
+        return (NotReplicatedError if transient else RejectedError)(f"{response.status} from {name}: {text}")
     if meaning not in _ERRORS:
-        return not_confman(answer, system)
+        return unknown_system_error(response, system)
     kind, words = _ERRORS[meaning]
     if meaning in (Meaning.BUSY, Meaning.REJECTED):
         words = text or words
     elif text and system.facts.is_plugin:
         words = text
-    return kind(f"{answer.status} from {name}: {system.facts.explain(answer.outcome) or words}")
+    return kind(f"{response.status} from {name}: {system.facts.explain(response.outcome) or words}")
 
 
-def not_confman(answer: Answer, system: System) -> NotConfmanError:
-    text = plain(answer.body[:1024].decode("utf-8", "replace"))
+def unknown_system_error(response: NodeResponse, system: System) -> UnknownSystemError:
+    text = printable_line(response.body[:1024].decode("utf-8", "replace"))
     shown = f"{text!r}" if text else "an empty body"
-    return NotConfmanError(
-        f"{answer.node} answers {answer.status} with something that is not {system.facts.title}'s: {shown}"
+    return UnknownSystemError(
+        f"{response.node} answers {response.status} with something that is not {system.facts.title}'s: {shown}"
     )
 
 
-def redirected_again(node: str, location: str) -> RedirectedAgainError:
-    return RedirectedAgainError(f"redirected again: {node} redirects to {cleaned(location)}, which redirects too")
+def redirected_again_error(node: str, location: str) -> RedirectedAgainError:
+    return RedirectedAgainError(
+        f"redirected again: {node} redirects to {format_location(location)}, which redirects too"
+    )
 
 
-def redirected_away(node: str, status: int, location: str) -> RedirectedAwayError:
-    shown = cleaned(location)
-    if status not in FOLLOWED:
+def redirected_away_error(node: str, status: int, location: str) -> RedirectedAwayError:
+    shown = format_location(location)
+    if status not in FOLLOWED_STATUSES:
         why = "only 307 and 308 are followed"
     elif shown == NO_LOCATION:
         why = "it names no target"

@@ -45,11 +45,11 @@ class UnreachableError(ClusterError):
         self.kind = kind
 
 
-class NotConfmanError(ClusterError):
+class UnknownSystemError(ClusterError):
     """The response does not come from the expected system."""
 
 
-class OversizedError(NotConfmanError):
+class OversizedError(UnknownSystemError):
     """The response exceeds the size limit for its request; the rest was not read."""
 
 

@@ -17,7 +17,7 @@ from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.clients.tls import TlsOptions, make_context
 from confman_tui.core.errors import UsageError
 
-CLIENT = "the client certificate"
+CLIENT_CERTIFICATE = "the client certificate"
 _TIMEOUT_S = 2.0
 _PEM = re.compile(rb"-BEGIN CERTIFICATE-+([^-]+)")
 _VALIDITY = re.compile(rb"(?s)\x30.(?:\x17\x0d|\x18\x0f)\d+Z(?:\x17\x0d(\d{12})|\x18\x0f(\d{14}))Z")
@@ -44,13 +44,15 @@ async def read_expiries(nodes: Sequence[str], options: TlsOptions) -> list[Expir
         if not nodes:
             return []
         if options.cert_file and (own := _PEM.search(await asyncio.to_thread(Path(options.cert_file).read_bytes))):
-            found[CLIENT] = [b64decode(own[1])]
+            found[CLIENT_CERTIFICATE] = [b64decode(own[1])]
         unverified = make_context(replace(options, insecure=True))
         served = await asyncio.gather(*(_server_certificate(node, unverified) for node in nodes))
         found |= {f"the certificate of {node}": [der] for node, der in zip(nodes, served, strict=True)}
         cas = make_context(options).get_ca_certs(binary_form=True)
         # a bundle may hold expired CAs that nothing depends on
-        found["the CA certificate"] = [ca for ca in cas if len(cas) == 1 or any(_issued(ca, der) for der in served)]
+        found["the CA certificate"] = [
+            ca for ca in cas if len(cas) == 1 or any(_is_issuer_of(ca, der) for der in served)
+        ]
     ends = {name: max(map(_not_after, ders), default=0.0) for name, ders in found.items()}
     return [Expiry(name, at) for name, at in ends.items() if at]
 
@@ -74,7 +76,7 @@ def _not_after(der: bytes) -> float:
     return 0.0
 
 
-def _issued(ca: bytes, der: bytes) -> bool:
+def _is_issuer_of(ca: bytes, der: bytes) -> bool:
     """Compare the CA's subject with the certificate's issuer, which ends where the validity field begins."""
     of_ca, of_der = _VALIDITY.search(ca), _VALIDITY.search(der)
     if of_ca is None or of_der is None:

@@ -15,20 +15,20 @@ from typing import Any, Final, TypeVar
 import httpx
 
 from confman_tui.clients import bounds
-from confman_tui.clients.answers import Answer, error_of, not_confman
+from confman_tui.clients.answers import NodeResponse, error_of, unknown_system_error
 from confman_tui.clients.api import (
     Entry,
     KeyReadOnlyError,
     Namespace,
     NoLeaderError,
-    NotConfmanError,
     OversizedError,
     RejectedError,
+    UnknownSystemError,
     UnreachableError,
     WriteAttempt,
 )
-from confman_tui.clients.exchange import Exchange, Opened
-from confman_tui.clients.http_failures import GATEWAY, classify, plain
+from confman_tui.clients.exchange import OpenResponse, RequestSender
+from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify, printable_line
 from confman_tui.clients.metrics.exposition import ExpositionError, gauge
 from confman_tui.clients.node_names import short_names
 from confman_tui.clients.poll_kind import PollKind
@@ -63,7 +63,7 @@ OUR_NAMESPACES: Final = (
     *CLAIM_NAMESPACES,
     *SHARED_NAMESPACES,
 )
-_OUTCOMES: Final = {
+_OUTCOME_WITHOUT_RESPONSE: Final = {
     PollKind.REFUSED: WriteOutcome.REFUSED,
     PollKind.UNTRUSTED: WriteOutcome.REFUSED,  # TLS fails before any request is sent
     PollKind.NOT_SENT: WriteOutcome.NOT_SENT,
@@ -71,7 +71,7 @@ _OUTCOMES: Final = {
 _T = TypeVar("_T")
 
 
-class ConfmanClient:
+class ClusterClient:
     """An asyncio client for any supported system, bound to the event loop that first uses it.
 
     Methods take the base URL of the node to send to, and raise subclasses of `ClusterError`.
@@ -102,7 +102,7 @@ class ConfmanClient:
         self.system = SYSTEMS[access.system]
         self._max_batch = BATCH_ENTRIES
         self._consistency = access.consistency
-        self._exchange = Exchange(
+        self._exchange = RequestSender(
             access,
             api_key,
             nodes,
@@ -112,8 +112,8 @@ class ConfmanClient:
             tls=tls,
             light=light,
         )
-        self.headers_instead_of = self._exchange.headers_instead_of
-        self._short = short_names(nodes)
+        self.renew_headers = self._exchange.renew_headers
+        self._short_names = short_names(nodes)
         self._members_denied = False
 
     @property
@@ -124,21 +124,21 @@ class ConfmanClient:
     @nodes.setter
     def nodes(self, nodes: Sequence[str]) -> None:
         self._exchange.nodes = tuple(nodes)
-        self._short = short_names(nodes)
+        self._short_names = short_names(nodes)
 
     @property
     def account(self) -> Account | None:
         """The account with its latest token, so that a login need not be part of what is measured."""
         return self._exchange.credentials.account
 
-    def know_others(self, others: Mapping[str, str]) -> None:
+    def set_aliases(self, others: Mapping[str, str]) -> None:
         """Follow redirects to these other names of the nodes, too. The mapping may keep growing."""
-        self._exchange.others = others
+        self._exchange.aliases = others
 
     async def aclose(self) -> None:
         await self._exchange.aclose()
 
-    async def __aenter__(self) -> ConfmanClient:
+    async def __aenter__(self) -> ClusterClient:
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -155,7 +155,7 @@ class ConfmanClient:
 
     async def _namespaces(self, node: str, among: Sequence[str]) -> list[Namespace]:
         try:
-            return await self._kept(node, self.system.namespaces(among))
+            return await self._collect_list(node, self.system.namespaces(among))
         except RejectedError:  # as etcd does with a lowered --max-txn-ops
             if not (half := len(among) // 2) or not isinstance(self.system, LimitsValues):
                 raise
@@ -167,20 +167,20 @@ class ConfmanClient:
         """Create or change a namespace; does nothing where the system has none."""
         request = self.system.create(namespace, description, owner)
         if request is not None:
-            await self._ask_for_namespace(node, request)
+            await self._namespace_request(node, request)
 
     async def delete_namespace(self, node: str, namespace: str) -> bool:
         """Delete a namespace with its entries; False when the system says that there was none."""
-        answer = await self._ask_for_namespace(node, self.system.delete(namespace))
+        answer = await self._namespace_request(node, self.system.delete(namespace))
         return answer.outcome.meaning is not Meaning.MISSING
 
-    async def _ask_for_namespace(self, node: str, request: Request) -> Answer:
+    async def _namespace_request(self, node: str, request: Request) -> NodeResponse:
         answer = await self.invoke(node, request)
         if answer.outcome.meaning in (Meaning.DONE, Meaning.MISSING):
             return answer
         if answer.outcome.meaning is Meaning.FORBIDDEN and self.system.facts.has_namespaces:
             raise KeyReadOnlyError(
-                f"{answer.status} from {self._short.get(answer.node, answer.node)}: this key may not create or delete "
+                f"{answer.status} from {self._short_names.get(answer.node, answer.node)}: this key may not create or delete "
                 "namespaces, which requires an admin key"
             )
         raise self._error_of(answer)
@@ -189,7 +189,7 @@ class ConfmanClient:
 
     async def list_entries(self, node: str, namespace: str, *, first: int | None = None) -> list[Entry]:
         """Return a small namespace's entries, or only the ``first`` ones; empty if the namespace is missing."""
-        return await self._kept(node, self.system.entries(namespace), first)
+        return await self._collect_list(node, self.system.entries(namespace), first)
 
     async def each_entry(
         self, node: str, namespace: str, *, values: bool = True, local: bool = False
@@ -201,7 +201,7 @@ class ConfmanClient:
         listing = self.system.entries(namespace, values=values)
         if local and isinstance(self.system, ForwardsReads):
             listing = self.system.local_entries(namespace)
-        async with aclosing(self._each(node, listing, bounds.LIST_BYTES)) as all_:
+        async with aclosing(self._stream_list(node, listing, bounds.MAX_STREAMED_LIST_BYTES)) as all_:
             async for entry in all_:
                 yield entry
 
@@ -212,18 +212,18 @@ class ConfmanClient:
         read = self.system.read(namespace, key, consistency=self._consistency)
         if local and isinstance(self.system, ForwardsReads):
             read = self.system.local_read(namespace, key)
-        answer = await self._ask(node, read.request, missing_ok=True, limit=bounds.entry_bytes(value_bytes))
+        answer = await self._request(node, read.request, missing_ok=True, limit=bounds.entry_bytes(value_bytes))
         if answer.outcome.meaning is Meaning.MISSING:
             return None
         try:
             value = read.value(answer.body)
         except ValueError:
-            raise not_confman(answer, self.system) from None
+            raise unknown_system_error(answer, self.system) from None
         return None if value is None else Entry(namespace, key, value)
 
     async def put_entry(self, node: str, namespace: str, key: str, value: str) -> None:
         """Write an entry. If it raises one of `RETRYABLE`, the write may still have happened."""
-        await self._ask(node, self._put(namespace, key, value)[0])
+        await self._request(node, self._prepare_put(namespace, key, value)[0])
 
     async def put_entries(self, node: str, entries: Sequence[Entry]) -> None:
         """Write up to `batch_size` entries, outside the ``concurrency`` limit; a rejected batch is split."""
@@ -231,7 +231,7 @@ class ConfmanClient:
             some = entries[: self._max_batch]
             together = self.system.batch(some) if len(some) > 1 else None
             try:
-                await self._ask(node, together or self._put(*astuple(some[0]))[0], bulk=True)
+                await self._request(node, together or self._prepare_put(*astuple(some[0]))[0], bulk=True)
                 entries = entries[len(some) :]
             except RejectedError:
                 if together is None:
@@ -241,21 +241,21 @@ class ConfmanClient:
     def batch_size(self, value_bytes: int) -> int:
         return max(1, min(BATCH_ENTRIES, BATCH_BYTES // value_bytes)) if self.system.batch(()) else 1
 
-    def _put(self, namespace: str, key: str, value: str) -> tuple[Request, Callable[[bytes], bool]]:
+    def _prepare_put(self, namespace: str, key: str, value: str) -> tuple[Request, Callable[[bytes], bool]]:
         writer = self.system.writer(namespace, key)
         path, body, proof = writer("", self.system.encoded(value.encode()))
         return Request(writer.method, path, body, writer.headers), lambda answer: writer.is_done(answer, proof)
 
     async def delete_entry(self, node: str, namespace: str, key: str) -> bool:
         """Delete an entry; False when the system says that there was none."""
-        answer = await self._ask(node, self.system.delete(namespace, key), missing_ok=True)
+        answer = await self._request(node, self.system.delete(namespace, key), missing_ok=True)
         return answer.outcome.meaning is not Meaning.MISSING
 
     async def count_entries(self, node: str, beginning: str = "") -> int:
         """Count the keys of all namespaces whose name starts with ``beginning``, except this program's leases."""
         count = 0
         async with aclosing(
-            self._each(node, self.system.count(beginning, CLAIM_NAMESPACES), bounds.LIST_BYTES)
+            self._stream_list(node, self.system.count(beginning, CLAIM_NAMESPACES), bounds.MAX_STREAMED_LIST_BYTES)
         ) as numbers:
             async for number in numbers:
                 count += number
@@ -270,18 +270,18 @@ class ConfmanClient:
         try:
             reader = self.system.status_reader() if self.system.facts.is_plugin else self.system
             while True:
-                answer = await self._exchange.send(node, reader.status_request, bounds.HEALTH_BYTES)
+                answer = await self._exchange.send(node, reader.status_request, bounds.MAX_HEALTH_BYTES)
                 if (status := reader.status(answer.status, answer.body)) is not None:
                     return status
         except StatusError as error:
-            if error.foreign and answer.status in GATEWAY:
-                raise UnreachableError(f"{self._short.get(node, node)} {error}", PollKind.RESET) from None
-            raise (NotConfmanError if error.foreign else RejectedError)(str(error)) from None
+            if error.foreign and answer.status in PROXY_ERROR_STATUSES:
+                raise UnreachableError(f"{self._short_names.get(node, node)} {error}", PollKind.RESET) from None
+            raise (UnknownSystemError if error.foreign else RejectedError)(str(error)) from None
         except (httpx.HTTPError, TimeoutError) as error:
             kind, detail = classify(error)
             if kind is PollKind.NOT_CONFMAN:
-                raise NotConfmanError(detail) from None
-            raise UnreachableError(f"{self._short.get(node, node)} can't be reached: {detail}", kind) from None
+                raise UnknownSystemError(detail) from None
+            raise UnreachableError(f"{self._short_names.get(node, node)} can't be reached: {detail}", kind) from None
 
     async def members(self, node: str) -> MemberList | None:
         """Return the cluster's members according to one node; None if the system does not list them."""
@@ -294,7 +294,7 @@ class ConfmanClient:
         request, parse_list = self.system.members_request, self.system.members
         if in_status is not None and self._members_denied:
             request, parse_list = self.system.status_request, in_status
-        answer = await self.invoke(node, request, bounds.HEALTH_BYTES)
+        answer = await self.invoke(node, request, bounds.MAX_HEALTH_BYTES)
         if answer.outcome.meaning is Meaning.FORBIDDEN:
             if in_status is not None and parse_list is not in_status:
                 self._members_denied = True  # for good, since a server may log each denied request
@@ -302,7 +302,7 @@ class ConfmanClient:
             raise KeyReadOnlyError(f"{answer.outcome.text}: it needs {self.system.members_permission}")
         if answer.outcome.meaning is not Meaning.DONE:
             raise self._error_of(answer)
-        with _naming_in_errors(node, self.system):
+        with _translate_parse_errors(node, self.system):
             listed = parse_list(answer.body)
         if len(listed.members) > MAX_MEMBERS or not any(member.voter for member in listed.members):
             raise RejectedError(f"{node} lists no voter, or more than {MAX_MEMBERS} members")
@@ -315,19 +315,19 @@ class ConfmanClient:
             with suppress(ClusterError):
                 found = (await self.status(node)).vitals or found
             with suppress(ClusterError, ExpositionError):
-                answer = await self._ask(node, Request("GET", metrics.path), limit=bounds.METRICS_BYTES)
+                answer = await self._request(node, Request("GET", metrics.path), limit=bounds.MAX_METRICS_BYTES)
                 quota, used = (gauge(answer.body, series) for series in metrics.space)
                 found = replace(found, quota_bytes=quota or found.quota_bytes, db_in_use_bytes=used)
         return found
 
-    async def check_leads(self, node: str) -> None:
+    async def require_leader(self, node: str) -> None:
         """Raise NoLeaderError unless the node reports that it is the leader and ready.
 
         Until then, a restarted leader serves reads from only the part of its log that it has applied.
         """
         status = await self.status(node)
         if not (status.leads and status.ready):
-            raise NoLeaderError(f"{self._short.get(node, node)} is not the leader")
+            raise NoLeaderError(f"{self._short_names.get(node, node)} is not the leader")
 
     # One write whose outcome is what matters
 
@@ -335,15 +335,15 @@ class ConfmanClient:
         self, node: str, namespace: str, key: str, value: str, timeout_s: float = 2.0
     ) -> WriteAttempt:
         """Write once and return the outcome instead of raising. ``timeout_s`` includes any redirect."""
-        request, is_done = self._put(namespace, key, value)
+        request, is_done = self._prepare_put(namespace, key, value)
         try:
             async with asyncio.timeout(timeout_s):
                 answer = await self._exchange.send(node, request, bounds.entry_bytes(len(request.body or b"")))
         except (httpx.HTTPError, TimeoutError) as error:
             kind, detail = classify(error)
-            return WriteAttempt(_OUTCOMES.get(kind, WriteOutcome.UNKNOWN), detail, node, None)
+            return WriteAttempt(_OUTCOME_WITHOUT_RESPONSE.get(kind, WriteOutcome.UNKNOWN), detail, node, None)
         except Exception as error:
-            return WriteAttempt(WriteOutcome.UNKNOWN, plain(str(error)) or type(error).__name__, node, None)
+            return WriteAttempt(WriteOutcome.UNKNOWN, printable_line(str(error)) or type(error).__name__, node, None)
         if answer.outcome.meaning is Meaning.DONE:
             done = is_done(answer.body)
             outcome, detail = (WriteOutcome.ACKNOWLEDGED, "") if done else (WriteOutcome.UNKNOWN, "another answer")
@@ -354,47 +354,55 @@ class ConfmanClient:
 
     # How a request goes
 
-    async def invoke(self, node: str, request: Request, limit: int | None = None, *, bulk: bool = False) -> Answer:
+    async def invoke(
+        self, node: str, request: Request, limit: int | None = None, *, bulk: bool = False
+    ) -> NodeResponse:
         """Send any request and return the response, whatever its status. See `RequestSender.send`."""
         if limit is None:
             limit = bounds.entry_bytes(len(request.body or b""))
         try:
             return await self._exchange.send(node, request, limit, bulk=bulk)
         except (httpx.HTTPError, TimeoutError) as error:
-            raise self._unreachable(node, error) from None
+            raise self._transport_error(node, error) from None
 
     async def run_steps(
-        self, node: str, start: Callable[[], Steps[Any]], convert: Callable[[Any], _T], limit: int = bounds.HEALTH_BYTES
+        self,
+        node: str,
+        start: Callable[[], Steps[Any]],
+        convert: Callable[[Any], _T],
+        limit: int = bounds.MAX_HEALTH_BYTES,
     ) -> _T:
         """Send the requests that a plug-in's method yields, and convert its result. A failed request raises."""
         try:
             steps = start()
             request = next(steps)
             while True:
-                answer = await self._ask(node, request_of(request), missing_ok=True, limit=limit)
+                answer = await self._request(node, request_of(request), missing_ok=True, limit=limit)
                 request = steps.send(Response(answer.status, answer.body))
         except StopIteration as end:
-            with _naming_in_errors(node, self.system):
+            with _translate_parse_errors(node, self.system):
                 return convert(end.value)
         except ClusterError:
             raise
         except Exception as error:
             raise RejectedError(f"{self.system.facts.title}: {failure_text(error)}") from None
 
-    async def follow(self, node: str, request: Request, limit: int = bounds.KEPT_LIST_BYTES) -> AsyncGenerator[bytes]:
+    async def stream_lines(
+        self, node: str, request: Request, limit: int = bounds.MAX_BUFFERED_BYTES
+    ) -> AsyncGenerator[bytes]:
         """Yield the messages of a streaming call, one line each, until the node ends the call."""
         try:
-            async with self._exchange.follow(node, request, limit) as (opened, lines):
+            async with self._exchange.stream_lines(node, request, limit) as (opened, lines):
                 if opened.response.status_code != 200:
-                    raise self._error_of(await self._exchange.read_problem(opened))
+                    raise self._error_of(await self._exchange.read_error_response(opened))
                 async for line in lines:
                     yield line
         except (httpx.HTTPError, TimeoutError) as error:
-            raise self._unreachable(node, error) from None
+            raise self._transport_error(node, error) from None
 
-    async def _ask(
+    async def _request(
         self, node: str, request: Request, *, missing_ok: bool = False, limit: int | None = None, bulk: bool = False
-    ) -> Answer:
+    ) -> NodeResponse:
         answer = await self.invoke(node, request, limit, bulk=bulk)
         if answer.outcome.meaning is Meaning.DONE or (missing_ok and answer.outcome.meaning is Meaning.MISSING):
             return answer
@@ -403,28 +411,28 @@ class ConfmanClient:
     @asynccontextmanager
     async def _stream(
         self, node: str, request: Request, limit: int
-    ) -> AsyncGenerator[tuple[Opened, AsyncGenerator[bytes, None] | None], None]:
+    ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes, None] | None], None]:
         """Open a response and its body's blocks (None if not found), using one ``concurrency`` slot."""
         try:
             async with self._exchange.stream(node, request, limit) as (opened, blocks):
                 if opened.response.status_code != 200:
-                    answer = await self._exchange.read_problem(opened)
+                    answer = await self._exchange.read_error_response(opened)
                     if answer.outcome.meaning is not Meaning.MISSING:
                         raise self._error_of(answer)
                     yield opened, None
                 else:
                     yield opened, blocks
         except (httpx.HTTPError, TimeoutError) as error:
-            raise self._unreachable(node, error) from None
+            raise self._transport_error(node, error) from None
 
-    async def _each(self, node: str, listing: Listing[_T], limit: int) -> AsyncGenerator[_T, None]:
+    async def _stream_list(self, node: str, listing: Listing[_T], limit: int) -> AsyncGenerator[_T, None]:
         first, any_item = b"", False
         while listing.request is not None:
             async with self._stream(node, listing.request, limit) as (opened, blocks):
                 if blocks is None:
                     return
                 try:
-                    with _naming_in_errors(opened.node, self.system):
+                    with _translate_parse_errors(opened.node, self.system):
                         async for block in blocks:
                             first = first or block[:1024]
                             for item in listing.feed(block):
@@ -434,40 +442,44 @@ class ConfmanClient:
                             yield item
                 except OversizedError:
                     raise
-                except NotConfmanError:
+                except UnknownSystemError:
                     if any_item:
                         raise
                     outcome = self.system.outcome(200, first)
-                    raise not_confman(
-                        Answer(opened.node, 200, first, opened.redirected, outcome), self.system
+                    raise unknown_system_error(
+                        NodeResponse(opened.node, 200, first, opened.redirected, outcome), self.system
                     ) from None
 
-    async def _kept(self, node: str, listing: Listing[_T], first: int | None = None) -> list[_T]:
+    async def _collect_list(self, node: str, listing: Listing[_T], first: int | None = None) -> list[_T]:
         made: list[_T] = []
-        async with aclosing(self._each(node, listing, bounds.KEPT_LIST_BYTES)) as items:
+        async with aclosing(self._stream_list(node, listing, bounds.MAX_BUFFERED_BYTES)) as items:
             async for item in items:
-                if len(made) >= bounds.KEPT_ITEMS:
-                    raise OversizedError(f"{node} lists more than {bounds.KEPT_ITEMS:,} items, which is the limit")
+                if len(made) >= bounds.MAX_BUFFERED_ITEMS:
+                    raise OversizedError(
+                        f"{node} lists more than {bounds.MAX_BUFFERED_ITEMS:,} items, which is the limit"
+                    )
                 made.append(item)
                 if len(made) == first:
                     break
         return made
 
-    def _error_of(self, answer: Answer) -> ClusterError:
-        return error_of(answer, self._short.get(answer.node, answer.node), self.system)
+    def _error_of(self, answer: NodeResponse) -> ClusterError:
+        return error_of(answer, self._short_names.get(answer.node, answer.node), self.system)
 
-    def _unreachable(self, node: str, error: httpx.HTTPError | TimeoutError) -> ClusterError:
+    def _transport_error(self, node: str, error: httpx.HTTPError | TimeoutError) -> ClusterError:
         kind, detail = classify(error)
         if kind is PollKind.NOT_CONFMAN:
             title = self.system.facts.title
-            return NotConfmanError(f"{node} answers with something that is not {title}'s: {detail}")
-        return UnreachableError(f"{self._short.get(node, node)} can't be reached: {detail}", kind)
+            return UnknownSystemError(f"{node} answers with something that is not {title}'s: {detail}")
+        return UnreachableError(f"{self._short_names.get(node, node)} can't be reached: {detail}", kind)
 
 
 @contextmanager
-def _naming_in_errors(node: str, system: System) -> Iterator[None]:
+def _translate_parse_errors(node: str, system: System) -> Iterator[None]:
     try:
         yield
     except (KeyError, TypeError, ValueError, AttributeError, OverflowError, RecursionError) as error:
-        text = plain(str(error), 60)
-        raise NotConfmanError(f"{node} answers 200 with something that is not {system.facts.title}'s: {text}") from None
+        text = printable_line(str(error), 60)
+        raise UnknownSystemError(
+            f"{node} answers 200 with something that is not {system.facts.title}'s: {text}"
+        ) from None

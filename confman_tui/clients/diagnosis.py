@@ -13,8 +13,8 @@ import ssl
 from typing import NamedTuple
 
 from confman_tui.clients.addresses import host_of, port_of
-from confman_tui.clients.bounds import METRICS_BYTES
-from confman_tui.clients.http_failures import plain
+from confman_tui.clients.bounds import MAX_METRICS_BYTES
+from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.tls import TlsOptions, make_context, wants_certificate
 from confman_tui.systems import ETCD, SYSTEMS
 from confman_tui.systems.interface import Request, StatusError, System
@@ -48,7 +48,7 @@ async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = Non
         if context is None and version.status in (0, 400) and await _speaks_tls(node):
             return Diagnosis(f"{node} expects TLS: use https://{address}, with --cacert FILE if it has its own CA")
         if version.status:
-            return await _of_http(node, context, version, expected)
+            return await _diagnose_http(node, context, version, expected)
         if _HTTP2_SETTINGS.match(version.body):
             return Diagnosis(
                 f"{node} serves only gRPC, without a JSON gateway: for etcd, use --protocol grpc or the address in "
@@ -61,10 +61,10 @@ async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = Non
             if status in (200, 404) or _HTTP2_SETTINGS.match(body):
                 return Diagnosis(f"{node} serves plain HTTP, not TLS: use http://{address}")
     except TimeoutError:
-        return _of_port(node)
+        return _diagnose_consul_port(node)
     except OSError:
         return None
-    return _of_port(node) or Diagnosis(
+    return _diagnose_consul_port(node) or Diagnosis(
         f"{node} closes connections without a response: it is not a client port, or {_CONNECTION_LIMIT}", False
     )
 
@@ -90,13 +90,13 @@ async def consul_lacks_leader(node: str, tls: ssl.SSLContext) -> bool:
     return False
 
 
-def _of_port(node: str) -> Diagnosis | None:
+def _diagnose_consul_port(node: str) -> Diagnosis | None:
     if (purpose := _CONSUL_PORTS.get(port_of(node))) is None:
         return None
     return Diagnosis(f"{node} does not serve HTTP; Consul uses that port for {purpose}, and 8500 for its API")
 
 
-async def _of_http(
+async def _diagnose_http(
     node: str, context: ssl.SSLContext | None, version: _Response, expected: System | None
 ) -> Diagnosis | None:
     if version.status == 429 and b"concurrent connections" in version.body:
@@ -110,18 +110,18 @@ async def _of_http(
             assert expected is not None
             return Diagnosis(f"{node} is {system.facts.title}, not {expected.facts.title}: check --system and --nodes")
     if found := re.search(rb'"etcdserver":\s*"([\w.+-]{1,30})"', version.body):
-        return await _of_etcd(node, context, f"etcd {found[1].decode()}", responses[ETCD])
+        return await _diagnose_etcd(node, context, f"etcd {found[1].decode()}", responses[ETCD])
     if b"\netcd_server_has_leader " in (await _send(node, context, Request("GET", ETCD.metrics.path))).body:
         return Diagnosis(f"{node} is the metrics port of an etcd: use its client port (2379 by default)")
     leader = await _send(node, context, Request("GET", "/v1/status/leader"))
     if leader.status == 200 and re.fullmatch(rb'"(\S+:\d+)?"\s*', leader.body):
         consul = SYSTEMS["consul"]
-        path, said = consul.status_request.path, _said(responses[consul])
+        path, said = consul.status_request.path, _format_response(responses[consul])
         return Diagnosis(f"{node} is Consul, but GET {path}, which tells its role, returns {said}")
     return None
 
 
-async def _of_etcd(node: str, context: ssl.SSLContext | None, etcd: str, status: _Response) -> Diagnosis:
+async def _diagnose_etcd(node: str, context: ssl.SSLContext | None, etcd: str, status: _Response) -> Diagnosis:
     if (await _send(node, context, Request("GET", "/raft/probing"))).status == 200:
         return Diagnosis(f"{node} is the peer port of {etcd}: use its client port (2379 by default)")
     if re.match(r"etcd (2|3\.[0-3])\.", etcd):
@@ -130,14 +130,14 @@ async def _of_etcd(node: str, context: ssl.SSLContext | None, etcd: str, status:
         return Diagnosis(
             f"{node} is {etcd} with its JSON gateway turned off: use --protocol grpc, or set enable-grpc-gateway"
         )
-    failing = f"{node} is {etcd}, but its JSON gateway returns {_said(status)}"
+    failing = f"{node} is {etcd}, but its JSON gateway returns {_format_response(status)}"
     if context is not None and b"connection error" in status.body:
         return Diagnosis(f"{failing}: use --protocol grpc, or allow client authentication in the server's certificate")
     return Diagnosis(failing, False)
 
 
-def _said(response: _Response) -> str:
-    return f"{response.status} {plain(response.body.decode('utf-8', 'replace'), 160)}".strip()
+def _format_response(response: _Response) -> str:
+    return f"{response.status} {printable_line(response.body.decode('utf-8', 'replace'), 160)}".strip()
 
 
 def _is_status(system: System, response: _Response) -> bool:
@@ -188,4 +188,4 @@ def _is_complete(received: bytearray) -> bool:
     """Return whether to stop reading: etcd's peer port can take seconds to close the connection."""
     head, blank, body = received.partition(b"\r\n\r\n")
     length = re.search(rb"(?i)\ncontent-length: *(\d{1,9})", head) if blank else None
-    return len(received) >= METRICS_BYTES or (length is not None and len(body) >= int(length[1]))
+    return len(received) >= MAX_METRICS_BYTES or (length is not None and len(body) >= int(length[1]))

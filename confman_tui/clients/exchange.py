@@ -15,15 +15,15 @@ from typing import Final, cast
 import httpx
 
 from confman_tui.clients import bounds
-from confman_tui.clients.answers import Answer, redirected_again, redirected_away
-from confman_tui.clients.api import NotConfmanError, OversizedError
-from confman_tui.clients.http_failures import plain
-from confman_tui.clients.light_transport import MOST_BYTES
-from confman_tui.clients.policy import Call, Credentials, Login, Refusal, Step
-from confman_tui.clients.redirects import NO_OTHERS, target_of
+from confman_tui.clients.answers import NodeResponse, redirected_again_error, redirected_away_error
+from confman_tui.clients.api import OversizedError, UnknownSystemError
+from confman_tui.clients.http_failures import printable_line
+from confman_tui.clients.light_transport import MAX_BODY_BYTES
+from confman_tui.clients.policy import Credentials, Login, LoginRefusal, NextAction, RequestPolicy
+from confman_tui.clients.redirects import NO_ALIASES, target_of
 from confman_tui.clients.tls import plain_context
 from confman_tui.clients.transports import transport_for
-from confman_tui.settings.values import size_words
+from confman_tui.settings.values import format_size
 from confman_tui.systems.interface import GRPC, Access, Meaning, Outcome, Request
 
 BLOCK_BYTES: Final = 16 * bounds.KB
@@ -31,7 +31,7 @@ BLOCK_BYTES: Final = 16 * bounds.KB
 
 
 @dataclass(frozen=True, slots=True)
-class Opened:
+class OpenResponse:
     """A response whose body may still be unread."""
 
     node: str
@@ -45,10 +45,10 @@ class Opened:
 
 def compression_of(headers: Mapping[str, str]) -> str:
     coding = headers.get("content-encoding", "").strip().lower()
-    return "" if coding in ("", "identity") else plain(coding, 20)
+    return "" if coding in ("", "identity") else printable_line(coding, 20)
 
 
-class Exchange:
+class RequestSender:
     """Sends a `ClusterClient`'s requests, following redirects and logging in. Bound to one event loop.
 
     Methods raise httpx.HTTPError, TimeoutError, OversizedError, UnknownSystemError (for a compressed response),
@@ -69,53 +69,55 @@ class Exchange:
     ) -> None:
         tls = tls if tls is not None else plain_context()
         self.nodes = tuple(nodes)
-        self.others: Mapping[str, str] = NO_OTHERS
+        self.aliases: Mapping[str, str] = NO_ALIASES
         """Maps other names of the nodes to the configured ones (`confman_tui.clients.node_names`)."""
         self.credentials = Credentials(access, api_key)
         self._tls = tls
-        self._login = asyncio.Lock()
+        self._login_lock = asyncio.Lock()
         self._timeout_s = timeout_s
         self._connect_s = connect_s
-        self._turns = asyncio.Semaphore(concurrency)
+        self._slots = asyncio.Semaphore(concurrency)
         self._grpc = access.protocol == GRPC
-        self._light = transport_for(access.protocol, tls)
+        self._light_transport = transport_for(access.protocol, tls)
         self._http = httpx.AsyncClient(
             timeout=httpx.Timeout(timeout_s, connect=connect_s, pool=None),
             # the semaphore bounds the number of connections
             limits=httpx.Limits(max_connections=None, max_keepalive_connections=concurrency, keepalive_expiry=30.0),
             verify=tls,
-            transport=self._light if light or self._grpc else None,
+            transport=self._light_transport if light or self._grpc else None,
             follow_redirects=False,
             trust_env=False,
         )
 
     async def aclose(self) -> None:
         await self._http.aclose()
-        await self._light.aclose()
+        await self._light_transport.aclose()
 
-    async def send(self, node: str, request: Request, limit: int, *, bulk: bool = False) -> Answer:
+    async def send(self, node: str, request: Request, limit: int, *, bulk: bool = False) -> NodeResponse:
         """Send a request and read the whole response, of at most ``limit`` bytes.
 
         The caller limits the concurrency of ``bulk`` requests. Those with small responses bypass httpx's pool, which
         takes more CPU time per request than a node does.
         """
         sent = len(request.body or b"")
-        turn = nullcontext() if bulk else self._turns
-        async with turn, asyncio.timeout(self._connect_s + self._timeout_s + bounds.time_for(sent + limit)):
-            opened = await self._open(node, request, limit, self._light if bulk and limit <= MOST_BYTES else None)
-            return await self._whole(opened, limit)
+        turn = nullcontext() if bulk else self._slots
+        async with turn, asyncio.timeout(self._connect_s + self._timeout_s + bounds.transfer_time_s(sent + limit)):
+            opened = await self._open(
+                node, request, limit, self._light_transport if bulk and limit <= MAX_BODY_BYTES else None
+            )
+            return await self._read_response(opened, limit)
 
     @asynccontextmanager
     async def stream(
         self, node: str, request: Request, limit: int
-    ) -> AsyncGenerator[tuple[Opened, AsyncGenerator[bytes]]]:
+    ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes]]]:
         """Open a response and its body's blocks, using one ``concurrency`` slot until the context ends.
 
         If the status is not 200, the caller must use `read_error_response`.
         """
-        async with self._turns:
+        async with self._slots:
             async with asyncio.timeout(self._connect_s + self._timeout_s):
-                opened = await self._open(node, request, bounds.PROBLEM_BYTES)
+                opened = await self._open(node, request, bounds.MAX_ERROR_BYTES)
             try:
                 async with aclosing(self._blocks(opened, limit)) as blocks:
                     yield opened, blocks
@@ -123,53 +125,55 @@ class Exchange:
                 await opened.response.aclose()
 
     @asynccontextmanager
-    async def follow(
+    async def stream_lines(
         self, node: str, request: Request, limit: int
-    ) -> AsyncGenerator[tuple[Opened, AsyncGenerator[bytes]]]:
+    ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes]]]:
         """Open an endless response and its lines (``limit`` bytes each), on a new connection with no read deadline."""
         tls = self._tls
         transport = transport_for(GRPC, tls) if self._grpc else httpx.AsyncHTTPTransport(verify=tls, trust_env=False)
         async with transport:
             async with asyncio.timeout(self._connect_s + self._timeout_s):
-                opened = await self._open(node, request, bounds.PROBLEM_BYTES, transport)
+                opened = await self._open(node, request, bounds.MAX_ERROR_BYTES, transport)
             async with aclosing(opened.response), aclosing(_lines(opened, limit)) as lines:
                 yield opened, lines
 
-    async def read_problem(self, opened: Opened) -> Answer:
-        return await self._whole(opened, bounds.PROBLEM_BYTES)
+    async def read_error_response(self, opened: OpenResponse) -> NodeResponse:
+        return await self._read_response(opened, bounds.MAX_ERROR_BYTES)
 
-    async def _whole(self, opened: Opened, limit: int) -> Answer:
+    async def _read_response(self, opened: OpenResponse, limit: int) -> NodeResponse:
         status, body = opened.response.status_code, opened.body
         if body is None:
-            body = await self._read(opened, limit)
+            body = await self._read_body(opened, limit)
         outcome = opened.outcome or self.credentials.system.outcome(status, body)
-        return Answer(opened.node, status, body, opened.redirected, outcome)
+        return NodeResponse(opened.node, status, body, opened.redirected, outcome)
 
     async def _open(
         self, node: str, request: Request, limit: int, transport: httpx.AsyncBaseTransport | None = None
-    ) -> Opened:
+    ) -> OpenResponse:
         """Send a request, repeating it as the policy says. ``limit`` bounds the body of any response but a 200."""
-        call = Call(node, self.credentials, lambda location, at: target_of(location, at, self.nodes, self.others))
+        call = RequestPolicy(
+            node, self.credentials, lambda location, at: target_of(location, at, self.nodes, self.aliases)
+        )
         while True:
             node, sent = call.node, self.credentials.headers
             response = await self._send(node, request, sent, transport)
-            opened = Opened(node, response, call.redirected)
+            opened = OpenResponse(node, response, call.redirected)
             if response.status_code == 200:
                 return opened
-            body, location = await self._read(opened, limit), response.headers.get("location", "")
-            match call.step(sent, response.status_code, location, body):
-                case Step.FINISH:
-                    return Opened(node, response, call.redirected, body)
-                case Step.REDIRECTED_AGAIN:
-                    raise redirected_again(node, location)
-                case Step.REDIRECTED_AWAY:
-                    raise redirected_away(node, response.status_code, location)
-                case Step.LOG_IN:
+            body, location = await self._read_body(opened, limit), response.headers.get("location", "")
+            match call.next_action(sent, response.status_code, location, body):
+                case NextAction.FINISH:
+                    return OpenResponse(node, response, call.redirected, body)
+                case NextAction.REDIRECTED_AGAIN:
+                    raise redirected_again_error(node, location)
+                case NextAction.REDIRECTED_AWAY:
+                    raise redirected_away_error(node, response.status_code, location)
+                case NextAction.LOG_IN:
                     if refusal := await self._log_in(node, sent):
                         status, body, outcome = refusal
-                        return Opened(node, httpx.Response(status), call.redirected, body, outcome)
+                        return OpenResponse(node, httpx.Response(status), call.redirected, body, outcome)
 
-    async def headers_instead_of(self, refused: Mapping[str, str], node: str, meaning: Meaning) -> Mapping[str, str]:
+    async def renew_headers(self, refused: Mapping[str, str], node: str, meaning: Meaning) -> Mapping[str, str]:
         """Return the headers to use after a poll's headers were ``refused``, logging in first if that can help."""
         if self.credentials.needs_login(refused, meaning):
             async with asyncio.timeout(self._connect_s + self._timeout_s):
@@ -188,31 +192,31 @@ class Exchange:
             response = await transport.handle_async_request(built)
         if compression := compression_of(response.headers):
             await response.aclose()
-            raise NotConfmanError(f"{node} sent an unrequested compressed response ({compression})")
+            raise UnknownSystemError(f"{node} sent an unrequested compressed response ({compression})")
         return response
 
-    async def _log_in(self, node: str, sent: Mapping[str, str]) -> Refusal | None:
-        async with self._login:
+    async def _log_in(self, node: str, sent: Mapping[str, str]) -> LoginRefusal | None:
+        async with self._login_lock:
             login = self.credentials.plan_login(sent)
             if not isinstance(login, Login):
                 return login
             await asyncio.sleep(login.delay_s)
             response = await self._send(node, login.request, self.credentials.anonymous, None)
-            body = await self._read(Opened(node, response, False), bounds.PROBLEM_BYTES)
+            body = await self._read_body(OpenResponse(node, response, False), bounds.MAX_ERROR_BYTES)
             return self.credentials.finish_login(response.status_code, body)
 
-    async def _read(self, opened: Opened, limit: int) -> bytes:
+    async def _read_body(self, opened: OpenResponse, limit: int) -> bytes:
         response, body = opened.response, bytearray()
         try:
             async for chunk in response.aiter_raw():
                 body += chunk
                 if len(body) > limit:
-                    raise oversized(opened.node, limit)
+                    raise oversized_error(opened.node, limit)
         finally:
             await response.aclose()
         return bytes(body)
 
-    async def _blocks(self, opened: Opened, limit: int) -> AsyncGenerator[bytes]:
+    async def _blocks(self, opened: OpenResponse, limit: int) -> AsyncGenerator[bytes]:
         """Yield the body in blocks. Only time spent waiting for the node counts towards the timeout."""
         time = asyncio.get_running_loop().time
         left, size, block = self._timeout_s, 0, bytearray()
@@ -224,9 +228,9 @@ class Exchange:
                 if chunk is None:
                     break
                 size += len(chunk)
-                left += bounds.time_for(len(chunk)) - (time() - began)
+                left += bounds.transfer_time_s(len(chunk)) - (time() - began)
                 if size > limit:
-                    raise oversized(opened.node, limit)
+                    raise oversized_error(opened.node, limit)
                 if left <= 0:
                     # if the node sends faster than the pieces are processed, the timeout never gets a chance
                     raise TimeoutError
@@ -238,7 +242,7 @@ class Exchange:
             yield bytes(block)
 
 
-async def _lines(opened: Opened, limit: int) -> AsyncGenerator[bytes]:
+async def _lines(opened: OpenResponse, limit: int) -> AsyncGenerator[bytes]:
     pending = bytearray()
     async with aclosing(cast(AsyncGenerator[bytes, None], opened.response.aiter_raw())) as chunks:
         async for chunk in chunks:
@@ -248,10 +252,10 @@ async def _lines(opened: Opened, limit: int) -> AsyncGenerator[bytes]:
                 for line in filter(None, lines):
                     yield bytes(line)
             if len(pending) > limit:
-                raise oversized(opened.node, limit)
+                raise oversized_error(opened.node, limit)
     if pending:
         yield bytes(pending)
 
 
-def oversized(node: str, limit: int) -> OversizedError:
-    return OversizedError(f"{node} answers with more than {size_words(limit)}, which is the limit")
+def oversized_error(node: str, limit: int) -> OversizedError:
+    return OversizedError(f"{node} answers with more than {format_size(limit)}, which is the limit")

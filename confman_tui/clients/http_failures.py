@@ -9,14 +9,14 @@ import httpx
 
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.tls import tls_failure, wants_certificate
-from confman_tui.core.lacking import chain, lacking
+from confman_tui.core.lacking import error_chain, local_limit_of
 
-GATEWAY = (502, 503, 504)
+PROXY_ERROR_STATUSES = (502, 503, 504)
 """Statuses of a proxy that can't reach the node behind it."""
 _MAX_TEXT = 120
 
 
-def plain(text: str, limit: int = _MAX_TEXT) -> str:
+def printable_line(text: str, limit: int = _MAX_TEXT) -> str:
     """Shorten untrusted text to one line without control characters."""
     head = text[: 4 * limit]
     kept = " ".join("".join(char if char.isprintable() else " " for char in head).split())
@@ -27,15 +27,15 @@ def classify(error: BaseException) -> tuple[PollKind, str]:
     """Return the kind of a request's failure, and a description without any URL or API key."""
     if isinstance(error, httpx.TimeoutException | TimeoutError):
         return PollKind.TIMEOUT, "timed out"
-    lack = lacking(error)
+    lack = local_limit_of(error)
     if lack is not None:
         return PollKind.NOT_SENT, f"this machine: {lack}"
-    found = tuple(chain(error))
+    found = tuple(error_chain(error))
     tls = next((one for one in found if isinstance(one, ssl.SSLError)), None)
     # TLS 1.3 tells a client only after connecting that its certificate is missing or wrong.
     if tls is not None and (isinstance(error, httpx.ConnectError) or wants_certificate(tls)):
         bad = isinstance(tls, ssl.SSLCertVerificationError) or wants_certificate(tls)
-        return PollKind.UNTRUSTED if bad else PollKind.NOT_CONFMAN, plain(tls_failure(tls))
+        return PollKind.UNTRUSTED if bad else PollKind.NOT_CONFMAN, printable_line(tls_failure(tls))
     if isinstance(error, httpx.ConnectError | OSError):
         if any(isinstance(one, ConnectionRefusedError) for one in found):
             return PollKind.REFUSED, "connection refused"
@@ -49,10 +49,10 @@ def classify(error: BaseException) -> tuple[PollKind, str]:
         text = str(error)
         if "disconnected" in text or "closed connection" in text:
             return PollKind.RESET, "connection closed before the response was complete"
-        return PollKind.NOT_CONFMAN, f"does not speak HTTP: {plain(text)}"
+        return PollKind.NOT_CONFMAN, f"does not speak HTTP: {printable_line(text)}"
     if isinstance(error, httpx.DecodingError):
         return PollKind.NOT_CONFMAN, "sent a response that can't be decoded"
     errno = next((one for one in found if isinstance(one, OSError) and one.strerror), None)
     if errno is not None:
-        return PollKind.ERROR, plain(str(errno.strerror).lower())
-    return PollKind.ERROR, plain(str(error)) or type(error).__name__
+        return PollKind.ERROR, printable_line(str(errno.strerror).lower())
+    return PollKind.ERROR, printable_line(str(error)) or type(error).__name__

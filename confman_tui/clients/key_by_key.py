@@ -9,11 +9,11 @@ from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
 from typing import Any
 
 from confman_tui.clients import bounds
-from confman_tui.clients.answers import Answer
-from confman_tui.clients.api import Entry, Namespace, NotConfmanError, WriteAttempt
-from confman_tui.clients.client import CLAIM_NAMESPACES, OUR_NAMESPACES, ConfmanClient
-from confman_tui.clients.http_failures import plain
-from confman_tui.clients.light_transport import MOST_BYTES
+from confman_tui.clients.answers import NodeResponse
+from confman_tui.clients.api import Entry, Namespace, UnknownSystemError, WriteAttempt
+from confman_tui.clients.client import CLAIM_NAMESPACES, OUR_NAMESPACES, ClusterClient
+from confman_tui.clients.http_failures import printable_line
+from confman_tui.clients.light_transport import MAX_BODY_BYTES
 from confman_tui.history.operation import Operation
 from confman_tui.settings.values import MAX_PAYLOAD
 from confman_tui.systems.interface import Request
@@ -33,7 +33,7 @@ class WrittenKeys:
             self.by_namespace[write.namespace].add(write.key)
 
 
-class KeyByKeyClient(ConfmanClient):
+class KeyByKeyClient(ClusterClient):
     """A client that takes a namespace to be the keys that the plug-in lists plus those that this session wrote."""
 
     system: PluginSystem
@@ -46,11 +46,15 @@ class KeyByKeyClient(ConfmanClient):
     async def _keys(self, node: str, namespace: str) -> list[str]:
         prefix, keys = f"{namespace}/", set[str]()
         if self.system.plugin.supports("keys"):
-            listed = await self.run_steps(node, lambda: self.system.plugin.keys(prefix), list, bounds.LIST_BYTES)
+            listed = await self.run_steps(
+                node, lambda: self.system.plugin.keys(prefix), list, bounds.MAX_STREAMED_LIST_BYTES
+            )
             keys = {str(key).removeprefix(prefix) for key in listed}
             # Listed keys become paths of requests that delete.
             if odd := [key for key in keys if not re.fullmatch(r"(?a)\w[\w.-]*", key)]:
-                raise NotConfmanError(f"{node} lists {plain(min(odd))!r} under {prefix}, which is no benchmark key")
+                raise UnknownSystemError(
+                    f"{node} lists {printable_line(min(odd))!r} under {prefix}, which is no benchmark key"
+                )
         self._written.flush()
         return sorted(keys.union(self._written.by_namespace[namespace]))
 
@@ -105,7 +109,7 @@ class KeyByKeyClient(ConfmanClient):
         """Do nothing: there is no namespace apart from its keys."""
         return False
 
-    async def _ask(self, node: str, request: Request, **keywords: Any) -> Answer:
+    async def _request(self, node: str, request: Request, **keywords: Any) -> NodeResponse:
         # There is a small request for each key, and callers limit how many are in flight.
-        small = (keywords.get("limit") or 0) <= MOST_BYTES
-        return await super()._ask(node, request, **{**keywords, "bulk": small})
+        small = (keywords.get("limit") or 0) <= MAX_BODY_BYTES
+        return await super()._request(node, request, **{**keywords, "bulk": small})

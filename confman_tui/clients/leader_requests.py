@@ -15,13 +15,13 @@ LeaderOf = Callable[[], str | None]
 Progress = Callable[[int, int], None]
 """Called with the number of finished pieces of work and their total."""
 
-PATIENCE_S = 30.0
-_FIRST_PAUSE_S = 0.05
-_LONGEST_PAUSE_S = 0.5
-_LOOK_S = 0.1
+STALL_TIMEOUT_S = 30.0
+_FIRST_BACKOFF_S = 0.05
+_MAX_BACKOFF_S = 0.5
+_LEADER_CHECK_INTERVAL_S = 0.1
 _GRACE_S = 0.4
-_FIRST_AT_ONCE = 4
-_BRISK_S = 1.0
+_INITIAL_CONCURRENCY = 4
+_FAST_RESPONSE_S = 1.0
 """Each item done within this time raises the concurrency by one. Under full concurrency from the start, a slow cluster
 would time out on every request."""
 
@@ -41,13 +41,13 @@ class LeaderRequests:
         leader_of: LeaderOf,
         stop: asyncio.Event | None = None,
         *,
-        patience_s: float = PATIENCE_S,
+        stall_timeout_s: float = STALL_TIMEOUT_S,
         finish_s: float = 0.0,
     ) -> None:
         """Set up the retries. ``stop`` ends them with `StoppedError`, but only after ``finish_s`` more seconds."""
         self._leader_of = leader_of
         self._stop = stop
-        self._patience_s = patience_s
+        self._stall_timeout_s = stall_timeout_s
         self._finish_s = finish_s
         self._stopped_at: float | None = None
         self._progress_at = asyncio.get_running_loop().time()
@@ -60,47 +60,47 @@ class LeaderRequests:
         if at - self._stopped_at >= self._finish_s + grace_s:
             raise StoppedError
 
-    async def do(self, action: Callable[[str], Awaitable[T]]) -> T:
+    async def run_on_leader(self, action: Callable[[str], Awaitable[T]]) -> T:
         """Run an action on the leader, retrying through elections. Raise StoppedError or ClusterError."""
         loop = asyncio.get_running_loop()
-        pause, why = _FIRST_PAUSE_S, "no leader is known"
+        pause, why = _FIRST_BACKOFF_S, "no leader is known"
         while True:
             self._check_stop()
             leader = self._leader_of()
             if leader is not None:
                 try:
-                    result = await self._watched(action, leader)
+                    result = await self._run_while_leader(action, leader)
                 except RETRYABLE as error:
                     why = str(error)
                 else:
                     self._progress_at = loop.time()
                     return result
             waited = loop.time() - self._progress_at
-            if waited > self._patience_s:
+            if waited > self._stall_timeout_s:
                 raise ClusterError(f"the cluster accepted no request for {waited:.0f} s: {why}")
             await self._pause(pause)
-            pause = min(2 * pause, _LONGEST_PAUSE_S)
+            pause = min(2 * pause, _MAX_BACKOFF_S)
 
-    async def _watched(self, action: Callable[[str], Awaitable[T]], leader: str) -> T:
+    async def _run_while_leader(self, action: Callable[[str], Awaitable[T]], leader: str) -> T:
         """Run the action, but abandon it after a stop or a leader change: a paused leader never responds."""
         task = asyncio.ensure_future(action(leader))
         try:
-            while not (await asyncio.wait({task}, timeout=_LOOK_S))[0]:
+            while not (await asyncio.wait({task}, timeout=_LEADER_CHECK_INTERVAL_S))[0]:
                 self._check_stop(_GRACE_S)
-                if self._is_lost(leader):
+                if self._is_leader_lost(leader):
                     raise NoLeaderError("the leader was lost with a request in progress")
             return task.result()
         finally:
             task.cancel()
 
-    def _is_lost(self, leader: str) -> bool:
+    def _is_leader_lost(self, leader: str) -> bool:
         """Return whether another node leads, or none does and time is up: a slow leader may still respond."""
         current = self._leader_of()
         if current == leader:
             return False
         waited = asyncio.get_running_loop().time() - self._progress_at
         stopped = self._stop is not None and self._stop.is_set()
-        return current is not None or stopped or waited > self._patience_s
+        return current is not None or stopped or waited > self._stall_timeout_s
 
     async def _pause(self, seconds: float) -> None:
         if self._stop is None or self._stop.is_set():
@@ -112,7 +112,7 @@ class LeaderRequests:
         except TimeoutError:
             pass
 
-    async def each(self, items: Iterable[T], work: Callable[[T], Awaitable[None]], concurrency: int) -> None:
+    async def for_each(self, items: Iterable[T], work: Callable[[T], Awaitable[None]], concurrency: int) -> None:
         """Do ``work`` for each item, up to ``concurrency`` at a time. The first error cancels all and is raised.
 
         After a stop, work in progress gets a moment to finish, so that its outcome is known; then StoppedError is
@@ -120,7 +120,7 @@ class LeaderRequests:
         """
         rest = iter(items)
         stopped = False
-        admitted, clock = asyncio.Semaphore(_FIRST_AT_ONCE), asyncio.get_running_loop().time
+        admitted, clock = asyncio.Semaphore(_INITIAL_CONCURRENCY), asyncio.get_running_loop().time
 
         async def worker() -> None:
             nonlocal stopped
@@ -129,14 +129,14 @@ class LeaderRequests:
                 for item in rest:
                     began = clock()
                     await work(item)
-                    if clock() - began < _BRISK_S:
+                    if clock() - began < _FAST_RESPONSE_S:
                         admitted.release()
             except StoppedError:
                 stopped = True
             admitted.release()
 
         tasks = [asyncio.create_task(worker()) for _ in range(concurrency)]
-        hurry = asyncio.create_task(self._cut_short(tasks))
+        hurry = asyncio.create_task(self._cancel_after_stop(tasks))
         try:
             await asyncio.wait(tasks, return_when=asyncio.FIRST_EXCEPTION)
         finally:
@@ -150,7 +150,7 @@ class LeaderRequests:
         if stopped or any(isinstance(result, asyncio.CancelledError) for result in results):
             raise StoppedError
 
-    async def _cut_short(self, tasks: Iterable[asyncio.Task[None]]) -> None:
+    async def _cancel_after_stop(self, tasks: Iterable[asyncio.Task[None]]) -> None:
         if self._stop is not None:
             await self._stop.wait()
             await asyncio.sleep(self._finish_s + _GRACE_S)

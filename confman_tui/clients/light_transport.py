@@ -13,11 +13,11 @@ from typing import Any, Final, TypeVar, cast
 import httptools
 import httpx
 
-from confman_tui.clients.bounds import MB, PROBLEM_BYTES
+from confman_tui.clients.bounds import MAX_ERROR_BYTES, MB
 
-MOST_BYTES: Final = MB
+MAX_BODY_BYTES: Final = MB
 """A larger body is cut off just past this size, so that callers still see that it is too large."""
-FRAME_BYTES: Final = PROBLEM_BYTES
+MAX_FRAMING_BYTES: Final = MAX_ERROR_BYTES
 """Limit on everything but the body: headers, interim responses, chunk sizes, trailers."""
 
 Origin = tuple[str, str, int]
@@ -33,10 +33,10 @@ class _Connection(asyncio.Protocol):
     def __init__(self) -> None:
         self._transport: asyncio.Transport | None = None
         self._parser: Any = None
-        self._answer: asyncio.Future[httpx.Response] | None = None
+        self._response: asyncio.Future[httpx.Response] | None = None
         self._headers: list[tuple[bytes, bytes]] = []
         self._body = bytearray()
-        self._received = 0
+        self._bytes_received = 0
         self._in_body = False
         self._failure: httpx.HTTPError | None = None
         self.reusable = False
@@ -48,10 +48,10 @@ class _Connection(asyncio.Protocol):
         self.reusable = True
 
     def data_received(self, data: bytes) -> None:
-        if self._answer is None or self._answer.done():
+        if self._response is None or self._response.done():
             self._fail(httpx.RemoteProtocolError("an unsolicited response"))
             return
-        self._received += len(data)
+        self._bytes_received += len(data)
         try:
             self._parser.feed_data(data)
         except httptools.HttpParserUpgrade:
@@ -59,22 +59,22 @@ class _Connection(asyncio.Protocol):
         except httptools.HttpParserError as error:
             self._fail(httpx.RemoteProtocolError(str(error)))
         else:
-            if len(self._body) > MOST_BYTES:
-                self._end(reusable=False)
-            elif self._received - len(self._body) > FRAME_BYTES:
+            if len(self._body) > MAX_BODY_BYTES:
+                self._complete_response(reusable=False)
+            elif self._bytes_received - len(self._body) > MAX_FRAMING_BYTES:
                 self._fail(httpx.RemoteProtocolError("endless headers or chunks"))
 
     def eof_received(self) -> None:
         names = {name.lower() for name, _ in self._headers}
         if self._in_body and not names & {b"content-length", b"transfer-encoding"}:
-            self._end(reusable=False)  # such a body ends with the connection
+            self._complete_response(reusable=False)  # such a body ends with the connection
 
     def connection_lost(self, exc: Exception | None) -> None:
         self.reusable = False
         if exc is not None:
             error: httpx.HTTPError = httpx.ReadError(str(exc))
             error.__cause__ = exc
-        elif self._received:
+        elif self._bytes_received:
             error = httpx.RemoteProtocolError("the server closed connection before the response was complete")
         else:
             error = httpx.RemoteProtocolError("the server disconnected without a response")
@@ -83,7 +83,7 @@ class _Connection(asyncio.Protocol):
     # -- httptools' protocol
 
     def on_message_begin(self) -> None:
-        if self._answer is not None and self._answer.done():
+        if self._response is not None and self._response.done():
             self.close()  # a second answer to one request
 
     def on_header(self, name: bytes, value: bytes) -> None:
@@ -103,7 +103,7 @@ class _Connection(asyncio.Protocol):
         elif status < 200:
             self._clear()  # an interim answer, which the real one follows
         else:
-            self._end(reusable=self._parser.should_keep_alive())
+            self._complete_response(reusable=self._parser.should_keep_alive())
 
     # -- requests
 
@@ -115,31 +115,31 @@ class _Connection(asyncio.Protocol):
             raise self._failure  # it was closed before the request
         self._parser = httptools.HttpResponseParser(self)
         self._clear()
-        self._received = 0
-        self._answer = asyncio.get_running_loop().create_future()
+        self._bytes_received = 0
+        self._response = asyncio.get_running_loop().create_future()
         try:
             self._transport.write(request)
-            return await self._answer
+            return await self._response
         except asyncio.CancelledError:
             self.close()
             raise
         finally:
-            self._answer = None
+            self._response = None
 
     def _clear(self) -> None:
         self._headers, self._body, self._in_body = [], bytearray(), False
 
-    def _end(self, *, reusable: bool) -> None:
-        if self._answer is not None and not self._answer.done():
+    def _complete_response(self, *, reusable: bool) -> None:
+        if self._response is not None and not self._response.done():
             status, stream = self._parser.get_status_code(), httpx.ByteStream(bytes(self._body))
-            self._answer.set_result(httpx.Response(status, headers=self._headers, stream=stream))
+            self._response.set_result(httpx.Response(status, headers=self._headers, stream=stream))
         if not reusable:
             self.close()
 
     def _fail(self, error: httpx.HTTPError) -> None:
         self._failure = self._failure or error
-        if self._answer is not None and not self._answer.done():
-            self._answer.set_exception(error)
+        if self._response is not None and not self._response.done():
+            self._response.set_exception(error)
         self.close()
 
     def close(self) -> None:
@@ -157,12 +157,12 @@ class LightTransport(httpx.AsyncBaseTransport):
     def __init__(self, tls: ssl.SSLContext) -> None:
         self._tls = tls
         self._idle: dict[Origin, list[_Connection]] = {}
-        self._begin_with: dict[Origin, int] = {}
+        self._first_address_index: dict[Origin, int] = {}
         """Per host, which address to try first: the last that worked, or the one after a failed address."""
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
         idle = self._idle.setdefault(origin_of(request.url), [])
-        head = _head(request)
+        head = _encode_head(request)
         body = b"".join([part async for part in cast(httpx.AsyncByteStream, request.stream)])
         while idle:
             connection = idle.pop()
@@ -183,10 +183,10 @@ class LightTransport(httpx.AsyncBaseTransport):
         try:
             async with asyncio.timeout(request.extensions.get("timeout", {}).get("connect")):
                 addresses: Sequence[Any] = await loop.getaddrinfo(host, port, type=1)
-                first = self._begin_with.get(node, 0)
+                first = self._first_address_index.get(node, 0)
                 for place in range(first, first + len(addresses)):
                     address = addresses[place % len(addresses)][-1]
-                    self._begin_with[node] = place + 1  # if this one is silent, the time ends here
+                    self._first_address_index[node] = place + 1  # if this one is silent, the time ends here
                     try:
                         _, connection = await loop.create_connection(
                             protocol,
@@ -198,7 +198,7 @@ class LightTransport(httpx.AsyncBaseTransport):
                     except OSError as error:
                         failure = failure or error  # the first address is the one that answered last
                     else:
-                        self._begin_with[node] = place
+                        self._first_address_index[node] = place
                         return connection
         except TimeoutError:
             raise httpx.ConnectTimeout("") from None
@@ -213,7 +213,7 @@ class LightTransport(httpx.AsyncBaseTransport):
         self._idle.clear()
 
 
-def _head(request: httpx.Request) -> bytes:
+def _encode_head(request: httpx.Request) -> bytes:
     lines = [b" ".join((request.method.encode("ascii"), request.url.raw_path, b"HTTP/1.1"))]
     lines += [name + b": " + value for name, value in request.headers.raw]
     head = b"\r\n".join(lines)

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from confman_tui.clients.addresses import host_of, port_of
 
-MOST_OTHERS = 64
+MAX_ALIASES = 64
 """A node that restarts in a container network may bring a new alias each time."""
 
 
@@ -32,9 +32,9 @@ class NodeNames:
 
     def __init__(self, nodes: Iterable[str]) -> None:
         self._nodes = frozenset(nodes)
-        self.others: dict[str, str] = {}
+        self.aliases: dict[str, str] = {}
         self._guessed: set[str] = set()
-        self._foreign: dict[str, None] = {}
+        self._rejected_guesses: dict[str, None] = {}
         by_port: dict[int, list[str]] = {}
         for node in self._nodes:
             by_port.setdefault(port_of(node), []).append(node)
@@ -43,47 +43,47 @@ class NodeNames:
     def match(self, name: str | None) -> str | None:
         """Return the configured node that an ID or a normalised base URL means, or None."""
         if name is None or name in self._nodes:
-            return name and self.others.get(name, name)
-        known = self.others.get(name)
-        if known is None and "://" in name and name not in self._foreign:
+            return name and self.aliases.get(name, name)
+        known = self.aliases.get(name)
+        if known is None and "://" in name and name not in self._rejected_guesses:
             known = self._by_port.get(port_of(name))
             if known is not None:
-                self._note(name, known)
+                self._add_alias(name, known)
                 self._guessed.add(name)
         return known
 
     @property
-    def crossed(self) -> bool:
+    def has_swapped_addresses(self) -> bool:
         """Whether some node calls itself by another configured node's address."""
-        return not self._nodes.isdisjoint(self.others)
+        return not self._nodes.isdisjoint(self.aliases)
 
     def learn(self, name: str, node: str, *, sure: bool = False) -> None:
         """Record that a node calls itself ``name``. Only if ``sure`` may the name be another node's address."""
         if name == node:
-            self.others.pop(name, None)
+            self.aliases.pop(name, None)
         elif sure or name not in self._nodes:
             self._guessed.discard(name)
-            self._foreign.pop(name, None)
-            self._note(name, node)
+            self._rejected_guesses.pop(name, None)
+            self._add_alias(name, node)
 
     def own_name(self, node: str) -> str:
         """Return the host or ID by which a node calls itself (untrusted text), or else its configured host."""
-        names = [name for name, known in self.others.items() if known == node and name not in self._guessed]
+        names = [name for name, known in self.aliases.items() if known == node and name not in self._guessed]
         name = names[-1] if names else node
         return host_of(name) if "://" in name else name
 
-    def refute(self, name: str) -> None:
+    def reject_guess(self, name: str) -> None:
         """Forget an alias that was guessed from its port, and don't guess it again. Learned names stay."""
         if name in self._guessed:
             self._guessed.discard(name)
-            del self.others[name]
-            self._foreign[name] = None
-            if len(self._foreign) > MOST_OTHERS:
-                del self._foreign[next(iter(self._foreign))]
+            del self.aliases[name]
+            self._rejected_guesses[name] = None
+            if len(self._rejected_guesses) > MAX_ALIASES:
+                del self._rejected_guesses[next(iter(self._rejected_guesses))]
 
-    def _note(self, name: str, node: str) -> None:
-        self.others[name] = node
-        if len(self.others) > MOST_OTHERS:
-            oldest = next(iter(self.others))
-            del self.others[oldest]
+    def _add_alias(self, name: str, node: str) -> None:
+        self.aliases[name] = node
+        if len(self.aliases) > MAX_ALIASES:
+            oldest = next(iter(self.aliases))
+            del self.aliases[oldest]
             self._guessed.discard(oldest)

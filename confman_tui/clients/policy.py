@@ -17,7 +17,7 @@ from enum import Enum, auto
 from math import inf
 from typing import Final, NamedTuple
 
-from confman_tui.clients.redirects import FOLLOWED, OTHERS
+from confman_tui.clients.redirects import FOLLOWED_STATUSES, UNSAFE_STATUSES
 from confman_tui.core.clock import now
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access, Meaning, Outcome, Request
@@ -30,7 +30,7 @@ MAX_BACKOFF_S: Final = 60.0
 _TRANSIENT: Final = (Meaning.NO_LEADER, Meaning.NOT_REPLICATED, Meaning.BUSY)
 
 
-class Step(Enum):
+class NextAction(Enum):
     """What a client does after a response."""
 
     FINISH = auto()
@@ -44,7 +44,7 @@ class Step(Enum):
     """Fail: a redirect to no configured node, or one that would turn a write into a read."""
 
 
-class Refusal(NamedTuple):
+class LoginRefusal(NamedTuple):
     """Why there is no usable token. It becomes the result of each request that needed one."""
 
     status: int
@@ -72,7 +72,7 @@ class Credentials:
         self.anonymous: Mapping[str, str] = self.system.headers("")
         self._clock = clock
         self._last_login = -inf
-        self._refusal: Refusal | None = None
+        self._refusal: LoginRefusal | None = None
         self._refused_until = -inf
         self._backoff_s = FIRST_BACKOFF_S
 
@@ -82,7 +82,7 @@ class Credentials:
             meaning is Meaning.LOGIN or (meaning is Meaning.FORBIDDEN and sent == self.anonymous)
         )
 
-    def plan_login(self, sent: Mapping[str, str]) -> Login | Refusal | None:
+    def plan_login(self, sent: Mapping[str, str]) -> Login | LoginRefusal | None:
         """Plan how to replace the headers that were ``sent``; None if another request already replaced them."""
         request = self.system.login(self.account) if self.account is not None and sent == self.headers else None
         if request is None:
@@ -94,7 +94,7 @@ class Credentials:
         self._last_login = max(at, min(at, self._last_login) + LOGIN_INTERVAL_S)
         return Login(request, self._last_login - at)
 
-    def finish_login(self, status: int, body: bytes) -> Refusal | None:
+    def finish_login(self, status: int, body: bytes) -> LoginRefusal | None:
         """Take the token from the response to a login, or return why there is none."""
         assert self.account is not None
         if (outcome := self.system.outcome(status, body)).meaning is not Meaning.DONE:
@@ -107,10 +107,10 @@ class Credentials:
         self.headers = self.system.headers(self.account.token)
         return None
 
-    def back_off(self, status: int, body: bytes, outcome: Outcome) -> Refusal:
+    def back_off(self, status: int, body: bytes, outcome: Outcome) -> LoginRefusal:
         """Pause logins because of this response."""
         at = self._clock()
-        self._refusal = Refusal(status, body, outcome._replace(not_done=True))
+        self._refusal = LoginRefusal(status, body, outcome._replace(not_done=True))
         if outcome.meaning in _TRANSIENT:
             # a longer pause would outlast the election, and be measured as downtime
             self._refused_until = at + LOGIN_INTERVAL_S
@@ -122,7 +122,7 @@ class Credentials:
         return self._refusal
 
 
-class Call:
+class RequestPolicy:
     """Tracks one request's redirect and login, and decides what to do after each response."""
 
     __slots__ = ("_credentials", "_logged_in", "_target_of", "node", "redirected")
@@ -135,25 +135,25 @@ class Call:
         self._target_of = target_of
         self._logged_in = False
 
-    def step(self, sent: Mapping[str, str], status: int, location: str, body: bytes) -> Step:
+    def next_action(self, sent: Mapping[str, str], status: int, location: str, body: bytes) -> NextAction:
         """Decide what follows this response. ``sent`` are the `Credentials.headers` that the request carried."""
         # Some stores name their leader with a 301 or 302. The request is repeated there unchanged.
-        if status in FOLLOWED or (status in (301, 302) and self._credentials.system.facts.is_plugin):
+        if status in FOLLOWED_STATUSES or (status in (301, 302) and self._credentials.system.facts.is_plugin):
             target = self._target_of(location, self.node)
             if self.redirected or target == self.node:
-                return Step.REDIRECTED_AGAIN
+                return NextAction.REDIRECTED_AGAIN
             if target is None:
-                return Step.REDIRECTED_AWAY
+                return NextAction.REDIRECTED_AWAY
             self.node, self.redirected = target, True
-            return Step.FOLLOW
-        if status in OTHERS:
-            return Step.REDIRECTED_AWAY
+            return NextAction.FOLLOW
+        if status in UNSAFE_STATUSES:
+            return NextAction.REDIRECTED_AWAY
         credentials = self._credentials
         outcome = credentials.system.outcome(status, body)
         if not credentials.needs_login(sent, outcome.meaning):
-            return Step.FINISH
+            return NextAction.FINISH
         if self._logged_in:
             credentials.back_off(status, body, outcome)
-            return Step.FINISH
+            return NextAction.FINISH
         self._logged_in = True
-        return Step.LOG_IN
+        return NextAction.LOG_IN

@@ -10,8 +10,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 from confman_tui.clients.api import UnreachableError
-from confman_tui.clients.client import ConfmanClient
-from confman_tui.clients.detection import WITHIN_S
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.detection import PROBE_TIMEOUT_S
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems import ETCD
@@ -23,7 +23,7 @@ _TOO_OLD = re.compile(r"3\.[0-3]\.")
 
 
 @dataclass(slots=True)
-class Served:
+class EtcdProtocolSupport:
     """Which protocols the etcd endpoints serve."""
 
     version: str | None = None
@@ -36,9 +36,9 @@ class _NotServedError(Exception):
     """The endpoint is up, but this protocol does not work there."""
 
 
-async def etcd_protocols(nodes: Sequence[str], tls: ssl.SSLContext | None) -> Served:
+async def etcd_protocols(nodes: Sequence[str], tls: ssl.SSLContext | None) -> EtcdProtocolSupport:
     """Request each endpoint's status over both protocols."""
-    served = Served()
+    served = EtcdProtocolSupport()
     pending = {asyncio.create_task(_examine(node, tls, served)) for node in nodes}
     try:
         while pending and served.version is None:
@@ -52,7 +52,7 @@ async def etcd_protocols(nodes: Sequence[str], tls: ssl.SSLContext | None) -> Se
     return served
 
 
-async def _examine(node: str, tls: ssl.SSLContext | None, served: Served) -> None:
+async def _examine(node: str, tls: ssl.SSLContext | None, served: EtcdProtocolSupport) -> None:
     async with _client(HTTP, tls) as http, _client(GRPC, tls) as grpc:
         version, lacking = None, {}
         for protocol, client in ((HTTP, http), (GRPC, grpc)):
@@ -62,16 +62,20 @@ async def _examine(node: str, tls: ssl.SSLContext | None, served: Served) -> Non
                 lacking[protocol] = node
             except UnreachableError:
                 break
-        if version is not None and not (HTTP in lacking and (_TOO_OLD.match(version) or await _is_peer(http, node))):
+        if version is not None and not (
+            HTTP in lacking and (_TOO_OLD.match(version) or await _is_peer_port(http, node))
+        ):
             served.version = served.version or version
             served.lacking |= lacking
 
 
-def _client(protocol: str, tls: ssl.SSLContext | None) -> ConfmanClient:
-    return ConfmanClient("", tls=tls, timeout_s=WITHIN_S, light=True, access=Access(ETCD.facts.name, protocol=protocol))
+def _client(protocol: str, tls: ssl.SSLContext | None) -> ClusterClient:
+    return ClusterClient(
+        "", tls=tls, timeout_s=PROBE_TIMEOUT_S, light=True, access=Access(ETCD.facts.name, protocol=protocol)
+    )
 
 
-async def _version(client: ConfmanClient, node: str) -> str:
+async def _version(client: ClusterClient, node: str) -> str:
     try:
         answer = await client.invoke(node, ETCD.status_request)
         return ETCD.status(answer.status, answer.body).version
@@ -85,7 +89,7 @@ async def _version(client: ConfmanClient, node: str) -> str:
     raise _NotServedError
 
 
-async def _is_peer(client: ConfmanClient, node: str) -> bool:
+async def _is_peer_port(client: ClusterClient, node: str) -> bool:
     """Return whether this is the port for Raft traffic, which serves gRPC too but must not get load."""
     with suppress(ClusterError):
         return (await client.invoke(node, Request("GET", "/raft/probing"))).status == 200

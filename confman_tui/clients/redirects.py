@@ -13,16 +13,16 @@ from typing import Final
 
 from confman_tui.clients.addresses import normalise
 
-FOLLOWED: Final = frozenset((307, 308))
+FOLLOWED_STATUSES: Final = frozenset((307, 308))
 """Redirects that keep method and body (RFC 9110, 15.4.8 and 15.4.9), which a client may follow with a write."""
-OTHERS: Final = frozenset((301, 302, 303))
+UNSAFE_STATUSES: Final = frozenset((301, 302, 303))
 """Redirects that turn a write into a read: never followed."""
 NO_LOCATION: Final = "no Location"
 
-NO_OTHERS: Final[Mapping[str, str]] = MappingProxyType({})
+NO_ALIASES: Final[Mapping[str, str]] = MappingProxyType({})
 
-_LONGEST = 2048
-_SHOWN = 80
+_MAX_LOCATION_CHARS = 2048
+_MAX_DISPLAY_CHARS = 80
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+.-]*:")
 _CONTROL = re.compile(r"[\x00-\x1f\x7f]")
 _LOOPBACKS: Final = ("localhost", "127.0.0.1", "[::1]")
@@ -30,7 +30,7 @@ _LOOPBACKS: Final = ("localhost", "127.0.0.1", "[::1]")
 
 
 def target_of(
-    location: str, request_url: str, nodes: Sequence[str], others: Mapping[str, str] = NO_OTHERS
+    location: str, request_url: str, nodes: Sequence[str], others: Mapping[str, str] = NO_ALIASES
 ) -> str | None:
     """Return the member of ``nodes`` that a raw ``Location`` header points to, or None. Never raises.
 
@@ -38,21 +38,21 @@ def target_of(
     a blank or a backslash matches no node. A relative reference is resolved against ``request_url``.
     """
     location = location.strip(" \t")
-    if not location or len(location) > _LONGEST or _CONTROL.search(location):
+    if not location or len(location) > _MAX_LOCATION_CHARS or _CONTROL.search(location):
         return None
     url = _absolute(location, request_url)
-    if url is None or not _is_plain(url):
+    if url is None or not _has_unambiguous_host(url):
         return None
     node = normalise(url)
     if node is None:
         return None
     known = {normalise(configured) or configured: configured for configured in nodes}
-    return known.get(others.get(node, node)) or _by_loopback(node, known)
+    return known.get(others.get(node, node)) or _match_loopback_alias(node, known)
 
 
-def cleaned(location: str) -> str:
+def format_location(location: str) -> str:
     """Format a ``Location`` as at most 80 printable ASCII characters, without user, password, query or fragment."""
-    text = location.strip()[:_LONGEST]
+    text = location.strip()[:_MAX_LOCATION_CHARS]
     if not text:
         return NO_LOCATION
     scheme, separator, rest = text.partition("://")
@@ -60,9 +60,11 @@ def cleaned(location: str) -> str:
         authority = re.split(r"[/?#]", rest, maxsplit=1)[0].rpartition("@")[2]
         node = normalise(f"{scheme}://{authority}")
         if node is not None:
-            return _short(node)
+            return _truncate(node)
     kept = re.split(r"[?#]", text.rpartition("@")[2], maxsplit=1)[0]
-    return _short("".join(char for char in kept if char.isascii() and char.isprintable()).strip()) or "unreadable text"
+    return (
+        _truncate("".join(char for char in kept if char.isascii() and char.isprintable()).strip()) or "unreadable text"
+    )
 
 
 def _absolute(location: str, request_url: str) -> str | None:
@@ -78,12 +80,12 @@ def _absolute(location: str, request_url: str) -> str | None:
     return request_url
 
 
-def _is_plain(url: str) -> bool:
+def _has_unambiguous_host(url: str) -> bool:
     authority = re.split(r"[/?#]", url.partition("://")[2], maxsplit=1)[0]
     return authority.isascii() and not any(char in authority for char in "@\\ %")
 
 
-def _by_loopback(node: str, known: dict[str, str]) -> str | None:
+def _match_loopback_alias(node: str, known: dict[str, str]) -> str | None:
     scheme, _, rest = node.partition("://")
     host, _, port = rest.rpartition(":")
     if host not in _LOOPBACKS:
@@ -92,5 +94,5 @@ def _by_loopback(node: str, known: dict[str, str]) -> str | None:
     return found[0] if len(found) == 1 else None
 
 
-def _short(text: str) -> str:
-    return text if len(text) <= _SHOWN else text[: _SHOWN - 3] + "..."
+def _truncate(text: str) -> str:
+    return text if len(text) <= _MAX_DISPLAY_CHARS else text[: _MAX_DISPLAY_CHARS - 3] + "..."

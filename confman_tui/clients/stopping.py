@@ -12,7 +12,7 @@ _T = TypeVar("_T")
 
 GRACE_S = 0.5
 """How long work may continue after a stop, so that most responses in flight are not lost."""
-LETS_GO_WITHIN_S = 0.7
+CANCEL_TIMEOUT_S = 0.7
 
 
 async def unless_stopped(work: Awaitable[_T], stop: asyncio.Event, grace_s: float = GRACE_S) -> _T:
@@ -25,7 +25,7 @@ async def unless_stopped(work: Awaitable[_T], stop: asyncio.Event, grace_s: floa
             await asyncio.wait({task}, timeout=grace_s)
         if not task.done():
             task.cancel()
-            await asyncio.wait({task}, timeout=LETS_GO_WITHIN_S)
+            await asyncio.wait({task}, timeout=CANCEL_TIMEOUT_S)
             raise StoppedError
         return task.result()
     finally:

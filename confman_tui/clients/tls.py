@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Final
 from weakref import WeakKeyDictionary
 
 from confman_tui.core.errors import UsageError
-from confman_tui.core.saved_text import decoded
+from confman_tui.core.saved_text import decode_text
 
 if TYPE_CHECKING:
     from confman_tui.settings import Settings
@@ -58,7 +58,7 @@ class TlsOptions:
 
 
 MACHINE_CAS: Final = TlsOptions()
-_HTTP2_TWINS: Final[WeakKeyDictionary[ssl.SSLContext, Callable[[], ssl.SSLContext]]] = WeakKeyDictionary()
+_HTTP2_CONTEXT_FACTORIES: Final[WeakKeyDictionary[ssl.SSLContext, Callable[[], ssl.SSLContext]]] = WeakKeyDictionary()
 
 
 def needs_tls(nodes: Iterable[str]) -> bool:
@@ -71,20 +71,20 @@ def make_context(options: TlsOptions, kind: type[ssl.SSLContext] = ssl.SSLContex
     Reading this machine's CAs takes some 20 ms, so share the context.
     """
     context = kind(ssl.PROTOCOL_TLS_CLIENT)
-    _HTTP2_TWINS[context] = cache(partial(make_context, options, kind))
+    _HTTP2_CONTEXT_FACTORIES[context] = cache(partial(make_context, options, kind))
     if options.server_name is not None:
         _pin_server_name(context, options.server_name)
     if options.cert_file is not None:
-        _present(context, options.cert_file, options.key_file)
+        _load_client_certificate(context, options.cert_file, options.key_file)
     if options.insecure:
         context.check_hostname = False
         context.verify_mode = ssl.CERT_NONE
         return context
     file, folder = os.environ.get("SSL_CERT_FILE"), os.environ.get("SSL_CERT_DIR")
     if options.ca_file is not None:
-        _load(context, Path(options.ca_file), "--ca-file")
+        _load_ca_file(context, Path(options.ca_file), "--ca-file")
     elif file:
-        _load(context, Path(file), "SSL_CERT_FILE")
+        _load_ca_file(context, Path(file), "SSL_CERT_FILE")
     elif folder:
         context.load_verify_locations(capath=folder)
     else:
@@ -100,7 +100,7 @@ def http2_context(context: ssl.SSLContext) -> ssl.SSLContext:
 
     A copy is needed because ALPN is set per context, and metrics are still read over HTTP/1.1.
     """
-    twin = _HTTP2_TWINS.get(context, plain_context)()
+    twin = _HTTP2_CONTEXT_FACTORIES.get(context, plain_context)()
     twin.set_alpn_protocols(["h2"])
     return twin
 
@@ -130,7 +130,7 @@ def _pin_server_name(context: ssl.SSLContext, name: str) -> None:
         setattr(context, method, pinned(getattr(context, method)))
 
 
-def _present(context: ssl.SSLContext, cert: str, key: str | None) -> None:
+def _load_client_certificate(context: ssl.SSLContext, cert: str, key: str | None) -> None:
     for flag, file in (("--cert", cert), ("--key", key)):
         if file is not None and not Path(file).is_file():
             raise UsageError(f"{flag}: {file!r} is not a file")
@@ -149,7 +149,7 @@ def _present(context: ssl.SSLContext, cert: str, key: str | None) -> None:
         raise UsageError(f"--cert: {cert!r} can't be read: {error.strerror}") from None
 
 
-def _load(context: ssl.SSLContext, path: Path, source: str) -> None:
+def _load_ca_file(context: ssl.SSLContext, path: Path, source: str) -> None:
     shown = f"{source}: {str(path)!r}"
     try:
         if not path.is_file():
@@ -163,7 +163,7 @@ def _load(context: ssl.SSLContext, path: Path, source: str) -> None:
         except ssl.SSLError:
             if not data:
                 raise
-            context.load_verify_locations(cadata=_mended(data))
+            context.load_verify_locations(cadata=_repair_certificates(data))
     except ssl.SSLError:
         raise UsageError(f"{shown} holds no certificate in PEM (BEGIN CERTIFICATE)") from None
     except (OSError, ValueError) as error:
@@ -173,11 +173,11 @@ def _load(context: ssl.SSLContext, path: Path, source: str) -> None:
         raise UsageError(f"{shown} holds no certificate in PEM (BEGIN CERTIFICATE)")
 
 
-def _mended(data: bytes) -> str | bytes:
+def _repair_certificates(data: bytes) -> str | bytes:
     """Make a CA file loadable if it is DER, has a byte order mark, or lacks a line end between certificates."""
     if b"-----BEGIN" not in data.replace(b"\0", b""):
         return data
-    return decoded(data).replace("----------", "-----\n-----").encode("ascii", "ignore").decode()
+    return decode_text(data).replace("----------", "-----\n-----").encode("ascii", "ignore").decode()
 
 
 def wants_certificate(error: ssl.SSLError) -> bool:

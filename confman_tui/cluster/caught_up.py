@@ -11,22 +11,26 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
 from confman_tui.cluster.membership import Membership
-from confman_tui.cluster.states import NO_ANSWER_STATES, STATE_WORDS, WELL_STATES, ClusterView, NodeState, NodeView
+from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeState, NodeView
 
-DOWN_FOR_GOOD_S = 5.0
+GIVE_UP_AFTER_DOWN_S = 5.0
 """A node without a valid response for longer than this is not waited for: it may never come back."""
 
 
 def why_behind(view: ClusterView, node: NodeView) -> str:
     """Return why a node has not caught up, as text that a duration can follow; empty if it has."""
-    if node.state in NO_ANSWER_STATES or node.state is NodeState.NOT_READY:
-        return STATE_WORDS[node.state]
+    if node.state in NO_RESPONSE_STATES or node.state is NodeState.NOT_READY:
+        return STATE_TEXT[node.state]
     if not node.ready:
-        return STATE_WORDS[NodeState.NOT_READY]
-    if node.state not in WELL_STATES:
-        return STATE_WORDS[node.state]
+        return STATE_TEXT[NodeState.NOT_READY]
+    if node.state not in HEALTHY_STATES:
+        return STATE_TEXT[node.state]
     if view.leader is None:
-        return f"with a leader that is not among --nodes, {view.stranger}" if view.stranger else "without a leader"
+        return (
+            f"with a leader that is not among --nodes, {view.unconfigured_leader}"
+            if view.unconfigured_leader
+            else "without a leader"
+        )
     if node.names_leader != view.leader:
         return "naming another leader"
     if view.leader_is_unlisted or view.leader_is_unreachable or node.term is None:
@@ -35,30 +39,30 @@ def why_behind(view: ClusterView, node: NodeView) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Behind:
+class LaggingNode:
     """A node that has not caught up, with the reason and the time since when."""
 
     node: str
     why: str
     since: float
-    answers: bool
+    responds: bool
 
-    def words(self, now: float, looked_since: float | None = None) -> str:
+    def describe(self, now: float, waiting_since: float | None = None) -> str:
         """Return text such as ``not ready for 30 s``, plus the length of our wait if that was longer."""
         held = max(0.0, now - self.since)
         text = f"{self.why} for {held:.0f} s"
-        if looked_since is not None and now - looked_since > held + 1.0:
-            text += f", not caught up for {now - looked_since:.0f} s"
+        if waiting_since is not None and now - waiting_since > held + 1.0:
+            text += f", not caught up for {now - waiting_since:.0f} s"
         return text
 
 
-class CatchUp:
+class CatchUpTracker:
     """Tracks which nodes are behind, and since when. Takes some or all views of the cluster, in order."""
 
     def __init__(self) -> None:
         self._since: dict[str, tuple[str, float]] = {}
 
-    def behind(self, view: ClusterView, returned: Mapping[str, float] | None = None) -> tuple[Behind, ...]:
+    def behind(self, view: ClusterView, restored_at: Mapping[str, float] | None = None) -> tuple[LaggingNode, ...]:
         """Return the nodes that have not caught up, counting from ``restored_at`` at the earliest."""
         found = []
         for node in view.present:
@@ -66,31 +70,31 @@ class CatchUp:
             before, since = self._since.get(node.node, ("", view.at))
             if why != before:
                 # A follower's state may be older than its wrong leader or term, so the time is counted here.
-                known = node.state not in WELL_STATES and node.since is not None
+                known = node.state not in HEALTHY_STATES and node.since is not None
                 since = node.since if known and node.since is not None else view.at
                 self._since[node.node] = (why, since)
             if why:
-                since = max(since, (returned or {}).get(node.node, since))
-                found.append(Behind(node.node, why, since, node.state not in NO_ANSWER_STATES))
+                since = max(since, (restored_at or {}).get(node.node, since))
+                found.append(LaggingNode(node.node, why, since, node.state not in NO_RESPONSE_STATES))
         return tuple(found)
 
 
-def awaited(
-    behind: Collection[Behind],
+def nodes_to_wait_for(
+    behind: Collection[LaggingNode],
     membership: Membership,
-    hurt: Collection[str],
+    faulted: Collection[str],
     now: float,
     wait_s: float,
     begun: float = 0.0,
-) -> tuple[Behind, ...]:
+) -> tuple[LaggingNode, ...]:
     """Return the lagging nodes that are worth waiting for; none if no majority can come back.
 
     A node is waited for until it has been behind for ``wait_s`` in total, or unresponsive for `GIVE_UP_AFTER_DOWN_S`.
     Nodes that were down before the run began (``begun``) or still have an injected fault (``faulted``) are skipped.
     Unlisted members are assumed to be up.
     """
-    down_since = max(begun, now - DOWN_FOR_GOOD_S)
-    able = [one for one in behind if one.node not in hurt and (one.answers or one.since > down_since)]
+    down_since = max(begun, now - GIVE_UP_AFTER_DOWN_S)
+    able = [one for one in behind if one.node not in faulted and (one.responds or one.since > down_since)]
     lost = membership.votes(one.node for one in behind if one not in able)
     if len(membership.voters) - lost < membership.quorum:
         return ()

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from itertools import combinations
 
 from confman_tui.clients.addresses import host_of, is_loopback, normalise, port_of
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.cluster.membership import Member, Membership
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.systems.interface import Status
@@ -25,7 +25,7 @@ class MixedClustersError(UsageError):
 
 
 @dataclass(slots=True)
-class _Report:
+class _EndpointReport:
     """One endpoint's status and member list."""
 
     endpoint: str
@@ -50,7 +50,7 @@ class _Report:
 
 
 async def read_membership(
-    client: ConfmanClient, endpoints: Sequence[str], *, discover: bool = False, timeout_s: float = TIMEOUT_S
+    client: ClusterClient, endpoints: Sequence[str], *, discover: bool = False, timeout_s: float = TIMEOUT_S
 ) -> Membership:
     """Read the membership from the best-informed endpoint, or assume that the endpoints are the members.
 
@@ -63,7 +63,7 @@ async def read_membership(
     membership = _combine(reports)
     if not discover:
         return membership
-    candidates = discoverable(membership) | _on_same_port(membership)
+    candidates = discoverable(membership) | _guess_urls_on_same_port(membership)
     for report in await asyncio.gather(*(_query(client, url, timeout_s) for url in candidates)):
         member = candidates[report.endpoint]
         # An advertised URL counts even while its member is down, but not if something else responds there.
@@ -82,7 +82,7 @@ def discoverable(membership: Membership) -> dict[str, Member]:
     return found
 
 
-def _on_same_port(membership: Membership) -> dict[str, Member]:
+def _guess_urls_on_same_port(membership: Membership) -> dict[str, Member]:
     """Guess the URLs of Consul servers, which advertise only a Raft address but usually share an HTTP port."""
     first = membership.endpoints[0]
     urls = {
@@ -100,8 +100,8 @@ def _is_usable(url: str, endpoints: Sequence[str]) -> bool:
     return not (downgrade or misleading or url in endpoints)
 
 
-async def _query(client: ConfmanClient, endpoint: str, timeout_s: float) -> _Report:
-    report = _Report(endpoint)
+async def _query(client: ClusterClient, endpoint: str, timeout_s: float) -> _EndpointReport:
+    report = _EndpointReport(endpoint)
     try:
         async with asyncio.timeout(timeout_s):
             report.status = await client.status(endpoint)
@@ -117,7 +117,7 @@ async def _query(client: ConfmanClient, endpoint: str, timeout_s: float) -> _Rep
     return report
 
 
-async def _is_balancer(client: ConfmanClient, report: _Report) -> bool:
+async def _is_balancer(client: ClusterClient, report: _EndpointReport) -> bool:
     """Probe whether several members respond at an endpoint, unless only the responding member advertises it."""
     members = report.listed.members if report.listed else ()
     advertisers = [one.raft_id for one in members if report.endpoint in map(normalise, one.client_urls)]
@@ -128,7 +128,7 @@ async def _is_balancer(client: ConfmanClient, report: _Report) -> bool:
     return any(isinstance(status, Status) and status.member != report.raft_id for status in statuses)
 
 
-def _combine(reports: Sequence[_Report]) -> Membership:
+def _combine(reports: Sequence[_EndpointReport]) -> Membership:
     _refuse_mixed(reports)
     endpoints = [report.endpoint for report in reports]
     balancers = tuple(report.endpoint for report in reports if report.balancer)
@@ -142,12 +142,12 @@ def _combine(reports: Sequence[_Report]) -> Membership:
     return assumed.updated(best.listed, {report.endpoint: report.raft_id for report in reports if report.raft_id})
 
 
-def _freshness(report: _Report) -> tuple[int, ...]:
+def _freshness(report: _EndpointReport) -> tuple[int, ...]:
     status = report.status
     return (report.listed is not None, status.ready, status.term or 0, status.leads) if status else ()
 
 
-def _refuse_mixed(reports: Sequence[_Report]) -> None:
+def _refuse_mixed(reports: Sequence[_EndpointReport]) -> None:
     for one, other in combinations(reports, 2):
         if one.identity and other.identity and one.identity.isdisjoint(other.identity):
             raise MixedClustersError(f"{one} and {other} belong to different clusters: list members of one cluster")

@@ -28,13 +28,13 @@ LOOK_BACK_S = 3.0
 """The longest usual election timeout: the missed message was due within this time before the election."""
 CUT_OFF_S = 1.0
 """A leader that follows its successor this late was cut off: normally it follows at the next heartbeat."""
-ANSWERS_KEPT_S = 15.0
-_MOST_POLLS = 4_000
-_MOST_WRITES = 200
+RESPONSE_HISTORY_S = 15.0
+_MAX_POLLS = 4_000
+_MAX_WRITES = 200
 
 
 @dataclass(frozen=True, slots=True)
-class Answers:
+class RecentResponses:
     """The nodes' polls and a sample of acknowledged writes over some seconds."""
 
     polls: Sequence[Poll] = ()
@@ -43,46 +43,46 @@ class Answers:
     """(node, sent, acknowledged). A node too busy to respond to a poll in time may still accept writes."""
 
 
-class AnswerLog:
+class ResponseLog:
     """Stores the polls and sampled writes of the last `RESPONSE_HISTORY_S`."""
 
     def __init__(self, timeout_s: float = LOOK_BACK_S) -> None:
         """``timeout_s``: the system's longest election timeout."""
         self.look_back_s = max(LOOK_BACK_S, timeout_s)
-        self._polls: deque[Poll] = deque(maxlen=_MOST_POLLS)
+        self._polls: deque[Poll] = deque(maxlen=_MAX_POLLS)
         self._last: dict[str, Poll] = {}
         """By node, the last answered poll that was dropped from the log."""
-        self._writes: deque[tuple[str, float, float]] = deque(maxlen=_MOST_WRITES)
+        self._writes: deque[tuple[str, float, float]] = deque(maxlen=_MAX_WRITES)
 
-    def polled(self, poll: Poll) -> None:
+    def add_poll(self, poll: Poll) -> None:
         polls = self._polls
         polls.append(poll)
-        while polls[0].answered < poll.answered - ANSWERS_KEPT_S:
+        while polls[0].answered < poll.answered - RESPONSE_HISTORY_S:
             old = polls.popleft()
             if old.kind is PollKind.ANSWER:
                 self._last[old.node] = old
 
-    def written(self, node: str, sent: float, acknowledged: float) -> None:
+    def add_write(self, node: str, sent: float, acknowledged: float) -> None:
         """Record an acknowledged write; a sample every few tenths of a second is enough."""
         self._writes.append((node, sent, acknowledged))
 
-    def kept(self) -> Answers:
-        return Answers((*self._last.values(), *self._polls), tuple(self._writes))
+    def snapshot(self) -> RecentResponses:
+        return RecentResponses((*self._last.values(), *self._polls), tuple(self._writes))
 
 
 @dataclass(frozen=True, slots=True)
-class Evidence:
+class ElectionEvidence:
     """What is known about a change of leader that no injected fault explains."""
 
     old_leader: str
-    nodes: int
+    voter_count: int
     leading_since: float
-    lost: float
-    stood: float
-    led: float
+    lost_at: float
+    campaigned_at: float
+    successor_served_at: float
     joined: float | None
     """When the old leader first named a leader in a higher term than its own; None: not yet."""
-    answers: Answers
+    responses: RecentResponses
     """From `LOOK_BACK_S` before ``campaigned_at`` until shortly after."""
     suspect: str = ""
     """What this program did shortly before that may have caused it, in words."""
@@ -94,7 +94,7 @@ class Evidence:
 
 
 @dataclass(frozen=True, slots=True)
-class Judgement:
+class CauseDiagnosis:
     """A cause, and the evidence for it in words."""
 
     cause: ElectionCause
@@ -109,83 +109,89 @@ class _Silence:
     """When the last answered poll was sent."""
     until: float
     """When the next response came, or the last known moment if there is none."""
-    failed: tuple[Poll, ...]
+    failed_polls: tuple[Poll, ...]
 
     @property
     def seconds(self) -> float:
         return self.until - self.since
 
     @property
-    def shown(self) -> bool:
+    def confirmed_by_polls(self) -> bool:
         """Whether failed polls cover most of the silence; otherwise the node was not polled."""
-        return bool(self.failed) and self.failed[-1].answered - self.failed[0].sent >= self.seconds / 2
+        return (
+            bool(self.failed_polls) and self.failed_polls[-1].answered - self.failed_polls[0].sent >= self.seconds / 2
+        )
 
     @property
     def refused(self) -> bool:
         """Whether nothing listened at the node's address: its process had ended."""
-        return any(poll.kind is PollKind.REFUSED for poll in self.failed)
+        return any(poll.kind is PollKind.REFUSED for poll in self.failed_polls)
 
     @property
     def gone(self) -> bool:
         """Whether the node had died or stopped answering."""
-        return self.refused or (self.seconds >= GONE_S and self.shown)
+        return self.refused or (self.seconds >= GONE_S and self.confirmed_by_polls)
 
 
-def judge(known: Evidence) -> Judgement:
-    silences = {node: _worst_silence(known, node) for node in {poll.node for poll in known.answers.polls}}
+def diagnose_cause(known: ElectionEvidence) -> CauseDiagnosis:
+    silences = {node: _worst_silence(known, node) for node in {poll.node for poll in known.responses.polls}}
     own = silences.get(known.old_leader)
     if own is None:
         return _unknown("the old leader was not polled before the election")
-    if own.refused or _ended_before(known):
-        return Judgement(ElectionCause.NODE_GONE, "the old leader refused connections: its process had ended")
-    if own.gone and not _others_answered(known, own):
-        silent = f"the old leader {_silence_words(known, own)}"
+    if own.refused or _exited_before_new_term(known):
+        return CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader refused connections: its process had ended")
+    if own.gone and not _others_responded_during(known, own):
+        silent = f"the old leader {_format_silence(known, own)}"
         return _unknown(f"no node answered the polls, which may have been held up themselves: {silent}")
     if own.gone:
-        return Judgement(ElectionCause.NODE_GONE, f"the old leader {_silence_words(known, own)}")
+        return CauseDiagnosis(ElectionCause.NODE_GONE, f"the old leader {_format_silence(known, own)}")
     if known.left:
-        return Judgement(ElectionCause.NODE_GONE, "the old leader stepped down and left the cluster")
+        return CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader stepped down and left the cluster")
     gone = [silence for silence in silences.values() if silence is not None and silence.gone]
-    away = len(gone) if gone and not _wrote(known, gone) else 0
-    if known.nodes - away < quorum_of(known.nodes):
-        words = f"{away} of {known.nodes} nodes did not answer: the old leader had no majority"
-        return Judgement(ElectionCause.NODE_GONE, words)
+    away = len(gone) if gone and not _had_quorum_during(known, gone) else 0
+    if known.voter_count - away < quorum_of(known.voter_count):
+        words = f"{away} of {known.voter_count} nodes did not answer: the old leader had no majority"
+        return CauseDiagnosis(ElectionCause.NODE_GONE, words)
     if own.seconds >= GONE_S:
         return _unknown(f"the old leader's state is unknown: it was not polled for {own.seconds:.1f} s")
-    return _cause_of_live_leader(known, _answer_words(known, own), len(gone), len(silences) - len(gone))
+    return _cause_of_live_leader(known, _format_responses(known, own), len(gone), len(silences) - len(gone))
 
 
-def _cause_of_live_leader(known: Evidence, answers: str, away: int, responding: int) -> Judgement:
+def _cause_of_live_leader(known: ElectionEvidence, answers: str, away: int, responding: int) -> CauseDiagnosis:
     """Determine why a leader that kept responding was replaced; ``answers`` describes its responses."""
     if known.suspect:
         return _unknown(f"{answers}, but {known.suspect}")
     if known.joined is None and any(
-        poll.node == known.old_leader and poll.kind is not PollKind.ANSWER and poll.answered >= known.lost
-        for poll in known.answers.polls
+        poll.node == known.old_leader and poll.kind is not PollKind.ANSWER and poll.answered >= known.lost_at
+        for poll in known.responses.polls
     ):
         return _unknown(f"{answers}, but stopped responding as it was replaced")
     if known.joined is None:
-        return Judgement(ElectionCause.PARTITION, f"{answers}, but did not follow its successor")
-    if (late_s := known.joined - known.led) > CUT_OFF_S:
-        return Judgement(ElectionCause.PARTITION, f"{answers}, but followed its successor {late_s:.1f} s late")
-    if known.stepped_down and responding < quorum_of(known.nodes):
-        seen = f"only {responding} of {known.nodes} voters were seen to respond"
-        return Judgement(ElectionCause.NODE_GONE, f"the old leader stepped down for lack of a quorum; {seen}")
-    if (leaderless_s := known.stood - known.lost) > known.look_back_s:
-        return Judgement(ElectionCause.PARTITION, f"{answers}, but nobody could be elected for {leaderless_s:.1f} s")
-    words = f"; {away} of {known.nodes} nodes {'was' if away == 1 else 'were'} away"
-    return Judgement(ElectionCause.SPURIOUS, answers + words * bool(away))
+        return CauseDiagnosis(ElectionCause.PARTITION, f"{answers}, but did not follow its successor")
+    if (late_s := known.joined - known.successor_served_at) > CUT_OFF_S:
+        return CauseDiagnosis(ElectionCause.PARTITION, f"{answers}, but followed its successor {late_s:.1f} s late")
+    if known.stepped_down and responding < quorum_of(known.voter_count):
+        seen = f"only {responding} of {known.voter_count} voters were seen to respond"
+        return CauseDiagnosis(ElectionCause.NODE_GONE, f"the old leader stepped down for lack of a quorum; {seen}")
+    if (leaderless_s := known.campaigned_at - known.lost_at) > known.look_back_s:
+        return CauseDiagnosis(
+            ElectionCause.PARTITION, f"{answers}, but nobody could be elected for {leaderless_s:.1f} s"
+        )
+    words = f"; {away} of {known.voter_count} nodes {'was' if away == 1 else 'were'} away"
+    return CauseDiagnosis(ElectionCause.SPURIOUS, answers + words * bool(away))
 
 
-def _ended_before(known: Evidence) -> bool:
+def _exited_before_new_term(known: ElectionEvidence) -> bool:
     return any(
-        poll.node == known.old_leader and poll.kind is PollKind.REFUSED and known.lost <= poll.sent < known.stood
-        for poll in known.answers.polls
+        poll.node == known.old_leader
+        and poll.kind is PollKind.REFUSED
+        and known.lost_at <= poll.sent < known.campaigned_at
+        for poll in known.responses.polls
     )
 
 
-def _unknown(evidence: str) -> Judgement:
-    return Judgement(ElectionCause.UNKNOWN, evidence)
+def _unknown(evidence: str) -> CauseDiagnosis:
+    return CauseDiagnosis(ElectionCause.UNKNOWN, evidence)
 
 
 def _silences(answers: Iterable[tuple[float, float]], failed: Sequence[Poll], ends: float) -> Iterator[_Silence]:
@@ -200,62 +206,64 @@ def _silences(answers: Iterable[tuple[float, float]], failed: Sequence[Poll], en
         yield _Silence(since, until, tuple(failed[bisect_left(starts, since) : bisect_left(starts, until)]))
 
 
-def _worst_silence(known: Evidence, node: str) -> _Silence | None:
+def _worst_silence(known: ElectionEvidence, node: str) -> _Silence | None:
     """Return the node's silence that best explains the election; None if it was not polled then."""
-    begins = max(known.leading_since, min(known.lost, known.stood) - known.look_back_s)
-    polls = [poll for poll in known.answers.polls if poll.node == node]
+    begins = max(known.leading_since, min(known.lost_at, known.campaigned_at) - known.look_back_s)
+    polls = [poll for poll in known.responses.polls if poll.node == node]
     failed = sorted((poll for poll in polls if poll.kind is not PollKind.ANSWER), key=lambda poll: poll.sent)
     answers = [(poll.sent, poll.answered) for poll in polls if poll.kind is PollKind.ANSWER]
-    answers += [(sent, came) for by, sent, came in known.answers.writes if by == node]
-    first = min((sent for sent, _ in answers), default=known.stood)
+    answers += [(sent, came) for by, sent, came in known.responses.writes if by == node]
+    first = min((sent for sent, _ in answers), default=known.campaigned_at)
     if first > begins:
         # of the time before, only the failed polls are known
         begun = min(begins, failed[0].sent) if failed else begins
         answers.append((begun, begun))
-    ends = max(known.stood, *(poll.answered for poll in known.answers.polls))
+    ends = max(known.campaigned_at, *(poll.answered for poll in known.responses.polls))
     return max(
         (
             one
             for one in _silences(answers, failed, ends)
-            if one.until > begins and one.since <= known.stood - TOO_LATE_S
+            if one.until > begins and one.since <= known.campaigned_at - TOO_LATE_S
         ),
         key=lambda one: (one.refused, one.gone, one.seconds),
         default=None,
     )
 
 
-def _others_answered(known: Evidence, own: _Silence) -> bool:
+def _others_responded_during(known: ElectionEvidence, own: _Silence) -> bool:
     return any(
-        poll.node != known.old_leader and poll.kind is PollKind.ANSWER and own.failed[0].sent <= poll.sent < own.until
-        for poll in known.answers.polls
+        poll.node != known.old_leader
+        and poll.kind is PollKind.ANSWER
+        and own.failed_polls[0].sent <= poll.sent < own.until
+        for poll in known.responses.polls
     )
 
 
-def _wrote(known: Evidence, silences: Sequence[_Silence]) -> bool:
+def _had_quorum_during(known: ElectionEvidence, silences: Sequence[_Silence]) -> bool:
     """Return whether the old leader acknowledged a write during all these silences.
 
     Writes after it was lost don't count: a restarted node votes before it responds to polls.
     """
-    since = max(silence.failed[0].sent for silence in silences)
-    until = min(known.lost, *(silence.until for silence in silences))
-    return any(by == known.old_leader and since < sent and came < until for by, sent, came in known.answers.writes)
+    since = max(silence.failed_polls[0].sent for silence in silences)
+    until = min(known.lost_at, *(silence.until for silence in silences))
+    return any(by == known.old_leader and since < sent and came < until for by, sent, came in known.responses.writes)
 
 
-def _silence_words(known: Evidence, silence: _Silence) -> str:
+def _format_silence(known: ElectionEvidence, silence: _Silence) -> str:
     """Return text such as ``did not answer for 2.1 s``, counting at most until another node campaigned."""
-    if silence.until <= known.stood:
+    if silence.until <= known.campaigned_at:
         return f"did not answer for {silence.seconds:.1f} s"
-    return f"had not answered for {known.stood - silence.since:.1f} s when another node campaigned"
+    return f"had not answered for {known.campaigned_at - silence.since:.1f} s when another node campaigned"
 
 
-def _answer_words(known: Evidence, own: _Silence) -> str:
-    since, until = known.stood - known.look_back_s, known.stood
-    asked = [one for one in known.answers.polls if one.node == known.old_leader and since <= one.sent < until]
+def _format_responses(known: ElectionEvidence, own: _Silence) -> str:
+    since, until = known.campaigned_at - known.look_back_s, known.campaigned_at
+    asked = [one for one in known.responses.polls if one.node == known.old_leader and since <= one.sent < until]
     answers = [poll.answered - poll.sent for poll in asked if poll.kind is PollKind.ANSWER]
     polls = f"polls of the {known.look_back_s:g} s before"
     if asked and len(answers) == len(asked):
         slowest = f"{max(answers) * 1000:.0f} ms"
         return f"the old leader answered all {len(asked)} {polls}, the slowest after {slowest}"
-    wrote = any(by == known.old_leader and since <= sent < until for by, sent, _ in known.answers.writes)
+    wrote = any(by == known.old_leader and since <= sent < until for by, sent, _ in known.responses.writes)
     words = f"the old leader answered {len(answers)} of {len(asked)} {polls}{' and took writes' * wrote}"
     return f"{words}, never silent for more than {own.seconds:.1f} s"

@@ -76,7 +76,7 @@ class ElectionCause(StrEnum):
     """The old leader kept responding to us, but was cut off from the other members."""
 
     @property
-    def words(self) -> str:
+    def text(self) -> str:
         return self.value.replace("_", " ")
 
 

@@ -21,16 +21,16 @@ from confman_tui.clients.node_names import NodeNames
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_record import NodeRecord
 from confman_tui.cluster.states import FAILED_POLL_STATES, NodeState, NodeView, Poll, PollKind
-from confman_tui.cluster.unlisted_leader import serving_follower, witness
+from confman_tui.cluster.unlisted_leader import follower_of_unlisted_leader, serving_follower
 from confman_tui.core.quorum import quorum_of
 
 _FIRST_HEARTBEATS_S = 0.5
 """Polls sent before a new leader's first heartbeats can have arrived don't count against it."""
-_ANEW_S = 1.0
+_TERM_RESET_AFTER_S = 1.0
 """How long a majority (but not all nodes) must report lower terms before terms count as reset."""
 ELECTED_S = 3.0
 """A node that has followed a leader for longer than this is not that leader: an elected node serves sooner."""
-_REMNANT_S = 0.5
+_MAX_STALE_CLAIM_S = 0.5
 """A leader that came back may name its successor while it still claims to lead, but not for this long."""
 _TERM_LAG_S = 0.5
 """How long a node may report an old term with a new leader."""
@@ -48,7 +48,7 @@ class ClusterRecord:
         """The leader as the nodes name it. It stays the same when the leader gains or loses its endpoint."""
         self.set_membership(membership)
         self.term: int | None = None
-        self.proven = -1
+        self.proven_term = -1
         """The highest term with a claim, a named leader or a majority. No leader of a lower term can serve."""
         self.proven_since = 0.0
         self._proven_until = 0.0
@@ -59,9 +59,9 @@ class ClusterRecord:
         self.leader_term = -1
         self.leader_since = 0.0
         self.last_leader: str | None = None
-        self.last_good: float | None = None
+        self.last_led_at: float | None = None
         """When the last poll was sent in which the current or last leader claimed to lead."""
-        self._reborn = False
+        self._all_were_down = False
         """After all nodes were down at once, another cluster with lower terms may come back."""
 
     def set_membership(self, membership: Membership) -> None:
@@ -87,9 +87,12 @@ class ClusterRecord:
         return self.names.match(leader) or unheard or self._labels.get(leader) or f"member {leader}"
 
     def _rename_leader_of(self, node: NodeRecord) -> None:
-        if node.answering:
-            node.names = self._named_by(node)
-            node.naming, node.view = (node.names, node.term), replace(node.view, names_leader=node.names)
+        if node.responding:
+            node.named_leader = self._named_by(node)
+            node.named_leader_and_term, node.view = (
+                (node.named_leader, node.term),
+                replace(node.view, names_leader=node.named_leader),
+            )
 
     # Taking a poll
 
@@ -97,14 +100,18 @@ class ClusterRecord:
         """Return whether the poll was sent after the last accepted poll of its node."""
         node = self.nodes[poll.node]
         if node.poll is None or poll.sent > node.poll.sent:
-            node.dropped, node.drops = None, 0
+            node.last_dropped_poll, node.consecutive_drops = None, 0
             return True
-        follows = node.dropped is not None and poll.sent > node.dropped.sent and poll.sent >= node.dropped.answered
-        node.drops = node.drops + 1 if follows else 1
-        node.dropped = poll
-        if node.drops < _CLOCK_STEP_POLLS:
+        follows = (
+            node.last_dropped_poll is not None
+            and poll.sent > node.last_dropped_poll.sent
+            and poll.sent >= node.last_dropped_poll.answered
+        )
+        node.consecutive_drops = node.consecutive_drops + 1 if follows else 1
+        node.last_dropped_poll = poll
+        if node.consecutive_drops < _CLOCK_STEP_POLLS:
             return False
-        node.dropped, node.drops = None, 0
+        node.last_dropped_poll, node.consecutive_drops = None, 0
         self.proven_since = min(self.proven_since, poll.sent)
         self._proven_until = min(self._proven_until, poll.sent)
         self.leader_since = min(self.leader_since, poll.sent)
@@ -126,16 +133,17 @@ class ClusterRecord:
         return 0 <= poll.sent - node.premature_since < _TERM_LAG_S
 
     def take(self, poll: Poll) -> bool:
-        """Record a poll that is `in_order`; return True if all earlier knowledge was of a cluster that is gone."""
+        """Record a poll that is `verdict_from_reasons`; return True if all earlier knowledge was of a cluster that is
+        gone."""
         node = self.nodes[poll.node]
         node.poll = poll
-        node.failing_since = None if node.answering else node.failing_since or poll.answered
+        node.failing_since = None if node.responding else node.failing_since or poll.answered
         if poll.kind is not PollKind.ANSWER:
-            node.names, node.naming = None, (None, -1)
+            node.named_leader, node.named_leader_and_term = None, (None, -1)
             if poll.kind is PollKind.REFUSED:
                 # No process listens: the next one to answer is a new one, which remembers no leadership.
-                node.claim, node.jumped = None, False
-                self._reborn = self._reborn or all(
+                node.claimed_term, node.claim_jumped_term = None, False
+                self._all_were_down = self._all_were_down or all(
                     one.poll is not None and one.poll.kind is PollKind.REFUSED for one in self.nodes.values()
                 )
             return False
@@ -143,117 +151,128 @@ class ClusterRecord:
         if poll.proxy:
             return False
         self._take_claim(node, poll)
-        forgotten = self._reborn or self._begun_anew(poll)
+        forgotten = self._all_were_down or self._terms_were_reset(poll)
         if forgotten:
-            self._forget()
+            self._forget_terms()
         if node.left_behind:
             return forgotten
         node.known_term = max(node.known_term, node.term)
         self.term = node.term if self.term is None else max(self.term, node.term)
         terms = sorted(one.known_term for one in self._voters)
         reached = terms[-self._quorum] if len(terms) >= self._quorum else 0
-        proven = max(reached, node.term if node.claims or (node.ready and node.names is not None) else -1)
-        if proven > self.proven:
-            self.proven, self.proven_since, self._proven_until = proven, poll.sent, poll.answered
+        proven = max(
+            reached, node.term if node.claims_leadership or (node.ready and node.named_leader is not None) else -1
+        )
+        if proven > self.proven_term:
+            self.proven_term, self.proven_since, self._proven_until = proven, poll.sent, poll.answered
         return forgotten
 
     def _take_names(self, node: NodeRecord, poll: Poll) -> None:
         """Learn what the node calls itself, and see which node it names as leader."""
         names = self.names
         if poll.own_name is not None and poll.own_name != node.raft_id:
-            if node.raft_id is not None and names.others.get(node.raft_id) == node.url:
-                del names.others[node.raft_id]  # a replaced member, or another one behind a load balancer
+            if node.raft_id is not None and names.aliases.get(node.raft_id) == node.url:
+                del names.aliases[node.raft_id]  # a replaced member, or another one behind a load balancer
             node.raft_id = poll.own_name
             names.learn(poll.own_name, node.url)
             for other in self.nodes.values():
                 if other is not node:
                     self._rename_leader_of(other)
-        if node.claims and poll.leader is not None and names.match(poll.leader) != node.url:
-            lasting = node.claim == node.term and poll.sent - node.claim_since > _REMNANT_S
+        if node.claims_leadership and poll.leader is not None and names.match(poll.leader) != node.url:
+            lasting = node.claimed_term == node.term and poll.sent - node.claim_since > _MAX_STALE_CLAIM_S
             if lasting or names.match(poll.leader) is None:
                 # With crossed tunnels, the node at that address follows "itself" for longer than any elected one.
-                there, needed_s = self.nodes.get(poll.leader), 0.0 if names.crossed else ELECTED_S
-                follows = there is not None and not there.claims and there.naming == (there.url, node.term)
+                there, needed_s = self.nodes.get(poll.leader), 0.0 if names.has_swapped_addresses else ELECTED_S
+                follows = (
+                    there is not None
+                    and not there.claims_leadership
+                    and there.named_leader_and_term == (there.url, node.term)
+                )
                 names.learn(poll.leader, node.url, sure=follows and poll.sent - node.claim_since > needed_s)
-        node.names = self._named_by(node)
-        if node.naming != (node.names, node.term):
-            node.naming, node.named_since = (node.names, node.term), poll.sent
-        follows_itself = node.names == node.url and not node.claims
+        node.named_leader = self._named_by(node)
+        if node.named_leader_and_term != (node.named_leader, node.term):
+            node.named_leader_and_term, node.named_since = (node.named_leader, node.term), poll.sent
+        follows_itself = node.named_leader == node.url and not node.claims_leadership
         if poll.leader is not None and follows_itself and poll.sent - node.named_since > ELECTED_S:
-            names.refute(poll.leader)
-            node.names = names.match(poll.leader) or poll.leader
+            names.reject_guess(poll.leader)
+            node.named_leader = names.match(poll.leader) or poll.leader
 
     def _take_claim(self, node: NodeRecord, poll: Poll) -> None:
-        if not node.claims:
-            node.claim, node.jumped = None, False
+        if not node.claims_leadership:
+            node.claimed_term, node.claim_jumped_term = None, False
             return
-        if node.claim != node.term:
+        if node.claimed_term != node.term:
             node.claim_since = poll.sent
-        if node.claim is not None and node.claim != node.term:
-            node.jumped, node.jumped_until = node.claim < node.term, poll.answered
-        node.claim = node.term
+        if node.claimed_term is not None and node.claimed_term != node.term:
+            node.claim_jumped_term, node.jump_seen_at = node.claimed_term < node.term, poll.answered
+        node.claimed_term = node.term
 
-    def _begun_anew(self, poll: Poll) -> bool:
+    def _terms_were_reset(self, poll: Poll) -> bool:
         """Return whether a majority, polled after a higher term was proven, reports lower terms."""
         servers = [one for one in self.nodes.values() if not one.proxy and one.url not in self.membership.removed]
-        lower = [one for one in servers if one.term < self.proven and one.answered_after(self._proven_until)]
+        lower = [
+            one for one in servers if one.term < self.proven_term and one.responded_to_poll_after(self._proven_until)
+        ]
         if len(lower) < quorum_of(len(servers)):
             self._lower_since = None
             return False
         self._lower_since = poll.sent if self._lower_since is None else min(self._lower_since, poll.sent)
-        return len(lower) == len(servers) or poll.sent - self._lower_since >= _ANEW_S
+        return len(lower) == len(servers) or poll.sent - self._lower_since >= _TERM_RESET_AFTER_S
 
-    def _forget(self) -> None:
-        over, self._reborn, self._lower_since = self.proven, False, None
-        self.proven, self.term = -1, None
+    def _forget_terms(self) -> None:
+        over, self._all_were_down, self._lower_since = self.proven_term, False, None
+        self.proven_term, self.term = -1, None
         for node in self.nodes.values():
             anew = node.term < over
             node.void_term = None if anew else node.term
             node.known_term, node.led_term = max(0, node.term) if anew else 0, None
-            if anew and node.answering:
+            if anew and node.responding:
                 self.term = max(self.term or 0, node.term)
 
     # Who leads
 
-    def votes(self, node: NodeRecord) -> int:
+    def follower_count(self, node: NodeRecord) -> int:
         """Count the other voters that name this node as leader in its term."""
         return sum(
             1
             for other in self._voters
-            if other is not node and other.answering and other.term == node.term and other.names == node.url
+            if other is not node and other.responding and other.term == node.term and other.named_leader == node.url
         )
 
     def contested(self, node: NodeRecord) -> bool:
         """Return whether another node names a different leader in this node's term."""
         return any(
-            other is not node and other.answering and other.term == node.term and other.names not in (None, node.url)
+            other is not node
+            and other.responding
+            and other.term == node.term
+            and other.named_leader not in (None, node.url)
             for other in self.nodes.values()
         )
 
-    def deserted(self, node: NodeRecord) -> bool:
+    def lacks_majority(self, node: NodeRecord) -> bool:
         since = node.claim_since + _FIRST_HEARTBEATS_S
         against = sum(
             1
             for other in self._voters
-            if other is not node and other.answering and other.names != node.url and other.asked_after(since)
+            if other is not node and other.responding and other.named_leader != node.url and other.polled_after(since)
         )
         return len(self._voters) + self._unlisted_votes - against < self._quorum
 
-    def says_leading(self, node: NodeRecord) -> bool:
-        return node.answering and node.claims and node.ready and node.names == node.url
+    def claims_to_lead(self, node: NodeRecord) -> bool:
+        return node.responding and node.claims_leadership and node.ready and node.named_leader == node.url
 
     def _leads(self, node: NodeRecord) -> bool:
-        if not self.says_leading(node) or node.term < self.proven or self.deserted(node):
+        if not self.claims_to_lead(node) or node.term < self.proven_term or self.lacks_majority(node):
             return False
-        if node.term < (self.term or 0) and 1 + self.votes(node) + self._unlisted_votes < self._quorum:
+        if node.term < (self.term or 0) and 1 + self.follower_count(node) + self._unlisted_votes < self._quorum:
             return False
-        if node.jumped:
+        if node.claim_jumped_term:
             # For some milliseconds, a resumed leader can say "leader" with the new leader's term. So the claim counts
             # only after a second poll, sent after the first answer, if no node names another leader.
-            return node.asked_after(node.jumped_until) and not self.contested(node)
+            return node.polled_after(node.jump_seen_at) and not self.contested(node)
         return True
 
-    def settle_leader(self, asked: NodeRecord, poll: Poll) -> bool:
+    def update_leader(self, asked: NodeRecord, poll: Poll) -> bool:
         """Decide again who leads, after `take`; True if the leader or its term changed."""
         able = [node for node in self.nodes.values() if self._leads(node)]
         present = self.nodes.get(self.leader or "")
@@ -263,27 +282,29 @@ class ClusterRecord:
             able = [node for node in able if node.term == top]
             chosen = present if present is not None and present in able else able[0]
             for node in able:
-                if not node.jumped and self.votes(node) > self.votes(chosen):
+                if not node.claim_jumped_term and self.follower_count(node) > self.follower_count(chosen):
                     chosen = node
         if chosen is None:
             return self._settle_unlisted(asked, poll)
         changed = self._set_leader(chosen.url, chosen.raft_id or chosen.url, chosen.term, poll.sent)
-        chosen.jumped = False
+        chosen.claim_jumped_term = False
         chosen.led_term = chosen.term
         if changed or chosen is asked:
-            self.last_good = chosen.poll.sent if chosen.poll is not None else None
+            self.last_led_at = chosen.poll.sent if chosen.poll is not None else None
         return changed
 
     def _settle_unlisted(self, asked: NodeRecord, poll: Poll) -> bool:
         known = (self._leader_id if self.leader is not None else None, self.leader_term)
-        follower = witness(self.nodes.values(), self.proven, known) or serving_follower(self.nodes, self.proven)
+        follower = follower_of_unlisted_leader(self.nodes.values(), self.proven_term, known) or serving_follower(
+            self.nodes, self.proven_term
+        )
         if follower is None:
             changed, self.leader = self.leader is not None, None
             return changed
         term = self.leader_term if follower.proxy and follower.leader_id == known[0] else follower.term
-        changed = self._set_leader(follower.names, follower.leader_id, term, poll.sent)
-        if changed or asked.names == self.leader:
-            self.last_good = poll.sent
+        changed = self._set_leader(follower.named_leader, follower.leader_id, term, poll.sent)
+        if changed or asked.named_leader == self.leader:
+            self.last_led_at = poll.sent
         return changed
 
     def _set_leader(self, label: str | None, raft_id: str | None, term: int, at: float) -> bool:
@@ -308,33 +329,38 @@ class ClusterRecord:
         if poll.ready and (poll.learner or poll.proxy):
             return NodeState.LEARNER if poll.learner else NodeState.PROXY
         led_by_other = self.leader is not None and self.leader_term >= node.term
-        superseded = led_by_other or node.term < self.proven or node.left_behind
-        if node.claims:
-            stale = superseded or node.names not in (None, node.url) or self.contested(node) or self.deserted(node)
+        superseded = led_by_other or node.term < self.proven_term or node.left_behind
+        if node.claims_leadership:
+            stale = (
+                superseded
+                or node.named_leader not in (None, node.url)
+                or self.contested(node)
+                or self.lacks_majority(node)
+            )
             return NodeState.STALE_LEADER if stale else NodeState.ELECTED
-        if not node.ready or node.names is None:
+        if not node.ready or node.named_leader is None:
             return NodeState.NOT_READY
-        if node.names == node.url:
+        if node.named_leader == node.url:
             # A resumed old leader names itself in the new term while others name the new leader.
             remnant = node.led_term is not None and node.led_term < node.term and self.contested(node)
             former = superseded or remnant or node.led_term == node.term
             return NodeState.FORMER_LEADER if former else NodeState.ELECTED
-        return NodeState.FOLLOWER_OF_DEAD if self._names_dead(node) else NodeState.FOLLOWER
+        return NodeState.FOLLOWER_OF_DEAD if self._follows_dead_leader(node) else NodeState.FOLLOWER
 
-    def stands(self, node: NodeRecord) -> bool:
+    def leads_or_is_elected(self, node: NodeRecord) -> bool:
         state = self.state(node)
         return state is NodeState.LEADER or (state is NodeState.ELECTED and node.led_term != node.term)
 
-    def _names_dead(self, node: NodeRecord) -> bool:
+    def _follows_dead_leader(self, node: NodeRecord) -> bool:
         """Return whether the leader that this follower names is unresponsive or no longer leads.
 
         The follower's poll must be newer than the leader's loss, and the leader's poll newer than its being named.
         """
-        if node.poll is None or node.names == self.leader:
+        if node.poll is None or node.named_leader == self.leader:
             return False
         if self.leader is not None and self.leader_term >= node.term and node.poll.sent > self.leader_since:
             return True
-        named = self.nodes.get(node.names or "")
-        if named is None or named.poll is None or named.idle_since is None:
+        named = self.nodes.get(node.named_leader or "")
+        if named is None or named.poll is None or named.not_leading_since is None:
             return False
-        return node.named_since <= named.poll.sent and named.idle_since < node.poll.sent
+        return node.named_since <= named.poll.sent and named.not_leading_since < node.poll.sent

@@ -8,7 +8,9 @@ from confman_tui.cluster.membership import Member, Membership
 from confman_tui.cluster.states import Fact, FactKind
 
 
-def changes(before: Membership, after: Membership, at: float, uncertainty_s: float = 0.0) -> tuple[Fact, ...]:
+def membership_changes(
+    before: Membership, after: Membership, at: float, uncertainty_s: float = 0.0
+) -> tuple[Fact, ...]:
     """Return a fact for each difference, with a sentence as ``detail``. The first member list is no change."""
     if not (before.reported and after.reported):
         return ()

@@ -14,18 +14,18 @@ class NodeRecord:
     view: NodeView
     poll: Poll | None = None
     """The last poll that was in order."""
-    names: str | None = None
+    named_leader: str | None = None
     """The URL of the leader that it names, or an unlisted leader's label where nodes use IDs."""
-    naming: tuple[str | None, int] = (None, -1)
+    named_leader_and_term: tuple[str | None, int] = (None, -1)
     named_since: float = 0.0
     """Since when (time of sending) its polls have shown this leader and term."""
-    idle_since: float | None = None
-    claim: int | None = None
+    not_leading_since: float | None = None
+    claimed_term: int | None = None
     """Cleared when it reports another role or its process ends."""
     claim_since: float = 0.0
-    jumped: bool = False
+    claim_jumped_term: bool = False
     """Whether its claim went straight from an older term to this one, as a resumed leader's does."""
-    jumped_until: float = 0.0
+    jump_seen_at: float = 0.0
     known_term: int = 0
     """The highest term that it reported. A term never falls, so this stays valid while it is down."""
     led_term: int | None = None
@@ -36,15 +36,15 @@ class NodeRecord:
     premature_since: float | None = None
     """Since when it has named a second leader for one term."""
     failing_since: float | None = None
-    dropped: Poll | None = None
-    drops: int = 0
+    last_dropped_poll: Poll | None = None
+    consecutive_drops: int = 0
 
     @property
     def url(self) -> str:
         return self.view.node
 
     @property
-    def answering(self) -> bool:
+    def responding(self) -> bool:
         return self.poll is not None and self.poll.kind is PollKind.ANSWER
 
     @property
@@ -58,14 +58,14 @@ class NodeRecord:
         return self.void_term is not None and self.term == self.void_term
 
     @property
-    def claims(self) -> bool:
+    def claims_leadership(self) -> bool:
         return self.poll is not None and self.poll.role == "leader"
 
-    def asked_after(self, at: float) -> bool:
+    def polled_after(self, at: float) -> bool:
         return self.poll is not None and self.poll.sent > at
 
-    def answered_after(self, at: float) -> bool:
-        return self.answering and self.asked_after(at)
+    def responded_to_poll_after(self, at: float) -> bool:
+        return self.responding and self.polled_after(at)
 
     @property
     def ready(self) -> bool:

@@ -16,10 +16,10 @@ from math import ceil
 import httpx
 
 from confman_tui.clients.addresses import is_loopback, normalise
-from confman_tui.clients.bounds import HEALTH_BYTES
+from confman_tui.clients.bounds import MAX_HEALTH_BYTES
 from confman_tui.clients.exchange import compression_of
-from confman_tui.clients.http_failures import GATEWAY, classify, plain
-from confman_tui.clients.redirects import FOLLOWED, OTHERS, cleaned
+from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify, printable_line
+from confman_tui.clients.redirects import FOLLOWED_STATUSES, UNSAFE_STATUSES, format_location
 from confman_tui.clients.tls import plain_context
 from confman_tui.clients.transports import transport_for
 from confman_tui.cluster.states import Poll, PollKind
@@ -27,7 +27,7 @@ from confman_tui.cluster.watch_mode import DEADLINE_S, DEFAULT_POLL_S, LATE_POLL
 from confman_tui.core.clock import Clock
 from confman_tui.core.clock import now as program_clock
 from confman_tui.core.errors import ClusterError
-from confman_tui.settings.values import size_words
+from confman_tui.settings.values import format_size
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import HTTP, UNKNOWN_CLIENT, Meaning, Request, StatusError, StatusReader, System
 
@@ -35,21 +35,21 @@ HANDSHAKES = 3
 """Round trips that a new connection takes at most: one for TCP, two for TLS."""
 STAGGER_S = 0.004
 """Between the polls of two nodes, so that one node's latency excludes our work for the others."""
-IDENTIFY_EVERY_S = 2.0
+MIN_LOGIN_INTERVAL_S = 2.0
 """Per node: a wrong password must not keep the cluster busy."""
 
 Identify = Callable[[Mapping[str, str], str, Meaning], Awaitable[Mapping[str, str]]]
 """Logs in at a node that rejected these headers, and returns new authentication headers."""
 
 
-def parse_answer(
+def parse_response(
     node: str, sent: float, answered: float, status: int, body: bytes, system: StatusReader = CONFMAN
 ) -> Poll | None:
     """Make a `Poll` from an HTTP response; None if the poll needs a further request. Never raises."""
     try:
         said = system.status(status, body)
     except StatusError as error:
-        other = PollKind.RESET if status in GATEWAY else PollKind.NOT_CONFMAN
+        other = PollKind.RESET if status in PROXY_ERROR_STATUSES else PollKind.NOT_CONFMAN
         kind = other if error.foreign else PollKind.WRONG
         return Poll(node, sent, answered, kind, detail=str(error))
     if said is None:
@@ -58,7 +58,7 @@ def parse_answer(
     if leader is not None and said.member is None:
         leader = normalise(leader)
         if leader is None:
-            detail = f"leader {plain(json.dumps(said.leader), 60)} is not a node address"
+            detail = f"leader {printable_line(json.dumps(said.leader), 60)} is not a node address"
             return Poll(node, sent, answered, PollKind.WRONG, detail=detail)
     role = "leader" if said.leads else "follower"
     return Poll(
@@ -79,22 +79,22 @@ def parse_answer(
     )
 
 
-class _AnswerRefusedError(Exception):
+class _BadResponseError(Exception):
     """A response that is rejected whatever its body contains. The message can follow the node's name."""
 
 
-class _StoodStillError(Exception):
+class _ProcessStalledError(Exception):
     """This process did not run while a response was due, so the timeout says nothing about the node."""
 
 
-def _refuse(status: int, headers: httpx.Headers, body: bytes) -> None:
+def _reject_bad_response(status: int, headers: httpx.Headers, body: bytes) -> None:
     """Raise `_BadResponseError` if the response is too large, compressed or a redirect."""
-    if len(body) > HEALTH_BYTES:
-        raise _AnswerRefusedError(f"answers with more than {size_words(HEALTH_BYTES)}")
+    if len(body) > MAX_HEALTH_BYTES:
+        raise _BadResponseError(f"answers with more than {format_size(MAX_HEALTH_BYTES)}")
     if compression := compression_of(headers):
-        raise _AnswerRefusedError(f"sent an unrequested compressed response ({compression})")
-    if status in FOLLOWED or status in OTHERS:
-        raise _AnswerRefusedError(f"redirects to {cleaned(headers.get('location', ''))}, which is not followed")
+        raise _BadResponseError(f"sent an unrequested compressed response ({compression})")
+    if status in FOLLOWED_STATUSES or status in UNSAFE_STATUSES:
+        raise _BadResponseError(f"redirects to {format_location(headers.get('location', ''))}, which is not followed")
 
 
 class _NodePoller:
@@ -116,36 +116,39 @@ class _NodePoller:
         self._deadline_s = deadline_s
         self._identify = identify
         self._identified = float("-inf")
-        self._ask_with(system.headers(""))
+        self._set_auth_headers(system.headers(""))
         self._transport = transport_for(protocol, tls if tls is not None else plain_context())
-        self._kept = False
-        self._far = node.startswith("https:") or not is_loopback(node)
+        self._connected = False
+        self._slow_to_connect = node.startswith("https:") or not is_loopback(node)
         """Whether connecting plus the request may exceed the deadline, although each step is in time."""
-        self.forget()
+        self.reset_reader()
 
-    def forget(self) -> None:
+    def reset_reader(self) -> None:
         self._reader = self._system.status_reader()
 
-    def _ask_with(self, identity: Mapping[str, str]) -> None:
+    def _set_auth_headers(self, identity: Mapping[str, str]) -> None:
         self._identity = identity
         self._requests: dict[tuple[str, bytes | None], httpx.Request] = {}
 
-    async def _ask(self, asked: Request) -> tuple[int, bytes]:
+    async def _send(self, asked: Request) -> tuple[int, bytes]:
         if (request := self._requests.get(asked[1:3])) is None:
             headers = {**self._identity, **asked.headers, "Connection": "keep-alive"}
             request = httpx.Request(asked.method, self._node + asked.path, content=asked.body, headers=headers)
             self._requests[asked[1:3]] = request
-        limit_s, began = self._deadline_s * (1 + HANDSHAKES * (self._far and not self._kept)), self._clock()
+        limit_s, began = (
+            self._deadline_s * (1 + HANDSHAKES * (self._slow_to_connect and not self._connected)),
+            self._clock(),
+        )
         try:
             async with asyncio.timeout(limit_s):
                 response = await self._transport.handle_async_request(request)
         except TimeoutError:
             if self._clock() - began > limit_s + DEADLINE_S:
-                raise _StoodStillError from None
+                raise _ProcessStalledError from None
             raise
         body = b"".join(response.iter_raw())
-        if body[:1] != b"{" or len(body) > HEALTH_BYTES:
-            _refuse(response.status_code, response.headers, body)
+        if body[:1] != b"{" or len(body) > MAX_HEALTH_BYTES:
+            _reject_bad_response(response.status_code, response.headers, body)
         return response.status_code, body
 
     async def poll(self) -> Poll:
@@ -153,37 +156,37 @@ class _NodePoller:
         try:
             while poll is None:
                 asked, requests = self._clock(), requests + 1
-                status, body = await self._ask(reader.status_request)
-                answered, was_kept, self._kept = self._clock(), self._kept, True
-                if self._far and not was_kept and answered - asked > self._deadline_s:
+                status, body = await self._send(reader.status_request)
+                answered, was_connected, self._connected = self._clock(), self._connected, True
+                if self._slow_to_connect and not was_connected and answered - asked > self._deadline_s:
                     sent = answered  # a response counts for its time of sending: repeat, now that we are connected
                     continue
-                self._far = (answered - asked) * 2 * HANDSHAKES > self._deadline_s
-                poll = parse_answer(self._node, sent, answered, status, body, reader)
+                self._slow_to_connect = (answered - asked) * 2 * HANDSHAKES > self._deadline_s
+                poll = parse_response(self._node, sent, answered, status, body, reader)
         except Exception as error:
             # The error becomes the node's state: if the poller ended, the node would no longer be watched.
-            refused = isinstance(error, _AnswerRefusedError)
+            refused = isinstance(error, _BadResponseError)
             kind, detail = (PollKind.NOT_CONFMAN, str(error)) if refused else classify(error)
-            was_kept, self._kept = self._kept, False
-            self.forget()
+            was_connected, self._connected = self._connected, False
+            self.reset_reader()
             # If a node has closed the persistent connection (because it was idle, killed or restarted), that says
             # nothing about its present state. The question can be repeated, and a new connection shows the state.
-            if isinstance(error, _StoodStillError) or (was_kept and requests == 1 and kind is PollKind.RESET):
+            if isinstance(error, _ProcessStalledError) or (was_connected and requests == 1 and kind is PollKind.RESET):
                 return await self.poll()
             return Poll(self._node, sent, self._clock(), kind, detail=detail, requests=requests)
         # only a node that is this system, and asks for it, gets the key or a token
         wanted = poll.kind is PollKind.WRONG and self._system.outcome(status, body).meaning in UNKNOWN_CLIENT
-        if wanted and self._identify is not None and sent >= self._identified + IDENTIFY_EVERY_S:
+        if wanted and self._identify is not None and sent >= self._identified + MIN_LOGIN_INTERVAL_S:
             with contextlib.suppress(httpx.HTTPError, TimeoutError, ClusterError):
                 meaning = self._system.outcome(status, body).meaning
-                self._ask_with(await self._identify(self._identity, self._node, meaning))
+                self._set_auth_headers(await self._identify(self._identity, self._node, meaning))
             self._identified = self._clock()
             return await self.poll()
         return poll if requests == 1 else replace(poll, requests=requests)
 
     async def aclose(self) -> None:
-        self._kept = False
-        self.forget()
+        self._connected = False
+        self.reset_reader()
         await self._transport.aclose()
 
 
@@ -221,8 +224,8 @@ class Poller:
         self._clock = clock
         self.together = False
         """Poll all nodes at once: interrupts the load less often (visible in its p99), but slows the polls."""
-        self._first = 0.0
-        self._sleepers: dict[str, asyncio.Event] = {}
+        self._grid_start = 0.0
+        self._wake_events: dict[str, asyncio.Event] = {}
         self._tasks: list[asyncio.Task[None]] = []
         self._pollers: dict[str, _NodePoller] = {}
         self._terms: dict[str, int] = {}
@@ -233,16 +236,16 @@ class Poller:
     def start(self) -> None:
         """Start polling; needs a running event loop."""
         if not self._tasks:
-            self._first = asyncio.get_running_loop().time()
-            self._sleepers = {}
+            self._grid_start = asyncio.get_running_loop().time()
+            self._wake_events = {}
             self.add(self._nodes)
 
     def add(self, nodes: Sequence[str]) -> None:
         """Start polling any of these nodes that are new. Call after `start`."""
         self._nodes = tuple(dict.fromkeys((*self._nodes, *nodes)))
         for place, node in enumerate(self._nodes):
-            if node not in self._sleepers:
-                self._sleepers[node] = asyncio.Event()
+            if node not in self._wake_events:
+                self._wake_events[node] = asyncio.Event()
                 self._tasks.append(asyncio.create_task(self._watch(node, place), name=f"poll {node}"))
 
     def skip(self, node: str) -> None:
@@ -259,8 +262,8 @@ class Poller:
             return
         self._poll_s = poll_s
         if self._tasks:
-            self._first = asyncio.get_running_loop().time()
-            for sleeper in self._sleepers.values():
+            self._grid_start = asyncio.get_running_loop().time()
+            for sleeper in self._wake_events.values():
                 sleeper.set()
 
     async def stop(self) -> None:
@@ -274,7 +277,7 @@ class Poller:
         if poll.term is not None and self._terms.setdefault(poll.node, poll.term) != poll.term:
             self._terms[poll.node] = poll.term
             for node in self._pollers.keys() - {poll.node}:
-                self._pollers[node].forget()
+                self._pollers[node].reset_reader()
         try:
             self._on_poll(poll)
         except Exception as error:
@@ -291,36 +294,36 @@ class Poller:
         self._pollers[node] = poller
         try:
             # The first polls don't wait for their place in the grid, so that the cluster's state is known at once.
-            self._report(await self._ask(poller, node))
-            grid, slot = self._first, 0
+            self._report(await self._poll_node(poller, node))
+            grid, slot = self._grid_start, 0
             while True:
-                self._sleepers[node].clear()
-                present, poll_s = self._first, self._poll_s
+                self._wake_events[node].clear()
+                present, poll_s = self._grid_start, self._poll_s
                 stagger_s = 0.0 if self.together else min(STAGGER_S, poll_s / len(self._nodes))
                 first = present + place * stagger_s
                 # a new grid begins with a poll
                 slot = 0 if present != grid else max(slot + 1, ceil((loop.time() - first) / poll_s))
-                if await self._woken(node, first + slot * poll_s):
+                if await self._sleep_until(node, first + slot * poll_s):
                     continue
                 skip = node in self._skipped and grid == present
                 self._skipped.discard(node)
                 grid = present
                 if skip:
                     continue
-                self._report(await self._ask(poller, node))
+                self._report(await self._poll_node(poller, node))
         finally:
             await poller.aclose()
 
-    async def _woken(self, node: str, until: float) -> bool:
+    async def _sleep_until(self, node: str, until: float) -> bool:
         """Sleep until this time on the loop's clock; True if the interval changes before that."""
         try:
             async with asyncio.timeout_at(until):
-                await self._sleepers[node].wait()
+                await self._wake_events[node].wait()
         except TimeoutError:
             return False
         return True
 
-    async def _ask(self, poller: _NodePoller, node: str) -> Poll:
+    async def _poll_node(self, poller: _NodePoller, node: str) -> Poll:
         late = asyncio.get_running_loop().call_later(LATE_POLL_S, self._on_late, node)
         try:
             return await poller.poll()

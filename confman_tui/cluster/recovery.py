@@ -11,33 +11,33 @@ from math import ceil
 from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND, AckHistory
 
 RECOVERED_SHARE = 0.9
-BEFORE_S = 5.0
+BASELINE_S = 5.0
 """The rate before an outage is the mean over this time, or since the last load change or election."""
-LEAST_BEFORE_S = 1.0
-EXPECTED_WRITES = 10
-MOST_SPAN_S = 5.0
+MIN_BASELINE_S = 1.0
+WRITES_PER_SPAN = 10
+MAX_SPAN_S = 5.0
 
 
-def rate_before(history: AckHistory, outage: float, known_from: float) -> float | None:
+def rate_before(history: AckHistory, outage: float, steady_since: float) -> float | None:
     """Return the acknowledgements per second before time ``outage``; None without enough steady load."""
     until = int(outage * BINS_PER_SECOND) / BINS_PER_SECOND
-    start = ceil(max(until - BEFORE_S, known_from) * BINS_PER_SECOND) / BINS_PER_SECOND
-    if until - start < LEAST_BEFORE_S - 1e-6:
+    start = ceil(max(until - BASELINE_S, steady_since) * BINS_PER_SECOND) / BINS_PER_SECOND
+    if until - start < MIN_BASELINE_S - 1e-6:
         return None
-    count = history.between(start, until)
+    count = history.count_between(start, until)
     return count / (until - start) if count else None
 
 
-def span_of(rate: float) -> float:
-    return min(max(1.0, EXPECTED_WRITES / rate), MOST_SPAN_S)
+def measuring_span_s(rate: float) -> float:
+    return min(max(1.0, WRITES_PER_SPAN / rate), MAX_SPAN_S)
 
 
-def back_at(history: AckHistory, first_write: float, rate: float, known_until: float) -> float | None:
+def recovered_at(history: AckHistory, first_write: float, rate: float, known_until: float) -> float | None:
     """Return when throughput had recovered from an outage; None if not by ``known_until``."""
-    span = span_of(rate)
+    span = measuring_span_s(rate)
     step = ceil(first_write * BINS_PER_SECOND) - 1
     while (at := step / BINS_PER_SECOND) + span <= known_until:
-        if history.between(at, at + span) >= RECOVERED_SHARE * rate * span:
+        if history.count_between(at, at + span) >= RECOVERED_SHARE * rate * span:
             return max(at, first_write)
         step += 1
     return None

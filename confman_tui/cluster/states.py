@@ -118,13 +118,13 @@ FAILED_POLL_STATES: dict[PollKind, NodeState] = {
 }
 """The node's state after a poll without a valid answer."""
 
-WELL_STATES = frozenset({NodeState.LEADER, NodeState.FOLLOWER, NodeState.LEARNER, NodeState.PROXY})
+HEALTHY_STATES = frozenset({NodeState.LEADER, NodeState.FOLLOWER, NodeState.LEARNER, NodeState.PROXY})
 """The node takes part in the cluster: it leads, or follows a working leader."""
 FAILED_STATES = frozenset(FAILED_POLL_STATES.values())
 """The node was polled and gave no valid answer."""
-NO_ANSWER_STATES = FAILED_STATES | {NodeState.UNKNOWN, NodeState.REMOVED}
+NO_RESPONSE_STATES = FAILED_STATES | {NodeState.UNKNOWN, NodeState.REMOVED}
 """Nothing valid is known of the node: it failed, was removed, or was not polled yet."""
-SILENT_STATES = NO_ANSWER_STATES - {NodeState.WRONG}
+SILENT_STATES = NO_RESPONSE_STATES - {NodeState.WRONG}
 """Nothing, or another kind of server, responds at the node's address."""
 UNREACHABLE_STATES = frozenset({NodeState.REFUSED, NodeState.SILENT})
 """Nothing at all responds at the node's address."""
@@ -132,7 +132,7 @@ ALARMING_STATES = FAILED_STATES | {NodeState.STALE_LEADER}
 """States shown as an alarm: the node failed, or claims to lead but does not."""
 _NOT_SERVING = frozenset({NodeState.LEARNER, NodeState.REMOVED})
 
-STATE_WORDS: dict[NodeState, str] = {
+STATE_TEXT: dict[NodeState, str] = {
     NodeState.UNKNOWN: "unknown",
     NodeState.LEADER: "leader",
     NodeState.ELECTED: "elected, not serving",
@@ -221,7 +221,7 @@ class ClusterView:
         raise KeyError(url)
 
     @property
-    def stranger(self) -> str | None:
+    def unconfigured_leader(self) -> str | None:
         """The leader that all nodes name, if the user did not list it. This program never writes to it."""
         named = {view.names_leader for view in self.nodes if view.ready and view.state not in SILENT_STATES}
         only = next(iter(named)) if len(named) == 1 else None
@@ -231,10 +231,14 @@ class ClusterView:
 
     @property
     def why_no_leader(self) -> str:
-        return "no node leads" if self.stranger is None else f"the leader, {self.stranger}, is not among --nodes"
+        return (
+            "no node leads"
+            if self.unconfigured_leader is None
+            else f"the leader, {self.unconfigured_leader}, is not among --nodes"
+        )
 
     @property
-    def answering(self) -> tuple[str, ...]:
+    def responding(self) -> tuple[str, ...]:
         """The nodes whose last response came from the expected system."""
         return tuple(view.node for view in self.nodes if view.state not in SILENT_STATES)
 

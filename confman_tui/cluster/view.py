@@ -37,7 +37,7 @@ class ViewMachine:
         self._stale: set[str] = set()
         self._elsewhere: tuple[str | None, float] = (None, 0.0)
         """The leader that is none of the configured nodes, and since when all name it."""
-        self._told_elsewhere: str | None = None
+        self._reported_elsewhere: str | None = None
         self._has_terms = False
         self._agreed = False
         self._agreed_on: str | None = None
@@ -45,9 +45,9 @@ class ViewMachine:
         self._facts: list[Fact] = []
         self.changed = False
         """Whether the last poll changed the leader, a term or a state; latencies don't count."""
-        self._shown = self._what_shows()
+        self._shown = self._visible_state()
 
-    def _what_shows(self) -> tuple[object, ...]:
+    def _visible_state(self) -> tuple[object, ...]:
         known = self._known
         views = (node.view for node in known.nodes.values())
         return known.membership, known.leader, known.term, *((view.state, view.term) for view in views)
@@ -63,9 +63,9 @@ class ViewMachine:
         self._short = short_names(membership.endpoints)
 
     @property
-    def last_good(self) -> float | None:
+    def last_led_at(self) -> float | None:
         """When a poll last showed the current or last leader leading; None before the first leader."""
-        return self._known.last_good
+        return self._known.last_led_at
 
     @property
     def agreed_on(self) -> str | None:
@@ -100,42 +100,42 @@ class ViewMachine:
         self._has_terms = self._has_terms or poll.term is not None
         if poll.term is None and poll.kind is PollKind.ANSWER and not poll.proxy:
             poll = replace(poll, term=node.known_term)
-        uncertainty = max(0.0, poll.sent - node.poll.sent) if node.poll is not None else 0.0
-        term, leader, leader_term, last_good = known.term, known.leader, known.leader_term, known.last_good
+        uncertainty_s = max(0.0, poll.sent - node.poll.sent) if node.poll is not None else 0.0
+        term, leader, leader_term, last_good = known.term, known.leader, known.leader_term, known.last_led_at
         if known.take(poll):
             self._elected.clear()
             self._split.clear()
             for one in () if self._has_terms else known.nodes.values():
                 one.void_term = None
-        self._note_answer(node, poll, uncertainty)
+        self._note_response(node, poll, uncertainty_s)
         if known.term is not None and term is not None and known.term > term:
-            self._emit(FactKind.TERM_ADVANCED, poll, uncertainty, node.url, known.term, f"after {term}")
-        if known.settle_leader(node, poll):
+            self._emit(FactKind.TERM_ADVANCED, poll, uncertainty_s, node.url, known.term, f"after {term}")
+        if known.update_leader(node, poll):
             if leader is not None:
                 since_good = poll.sent - last_good if last_good is not None else 0.0
                 why = self._why_lost(known.nodes[leader]) if leader in known.nodes else "no endpoint follows it"
                 self._emit(FactKind.LEADER_LOST, poll, max(0.0, since_good), leader, leader_term, why)
             if known.leader is not None:
-                self._emit(FactKind.LEADER_SERVING, poll, uncertainty, known.leader, known.leader_term)
-        self._settle_states(node, poll, uncertainty)
-        self._note_elected(node, poll, uncertainty)
-        self._note_claims(node, poll, uncertainty)
-        self._note_agreement(poll, uncertainty)
-        self._note_elsewhere(poll)
-        before, self._shown = self._shown, self._what_shows()
+                self._emit(FactKind.LEADER_SERVING, poll, uncertainty_s, known.leader, known.leader_term)
+        self._update_states(node, poll, uncertainty_s)
+        self._note_elected(node, poll, uncertainty_s)
+        self._note_claims(node, poll, uncertainty_s)
+        self._note_agreement(poll, uncertainty_s)
+        self._note_unconfigured_leader(poll)
+        before, self._shown = self._shown, self._visible_state()
         self.changed = self._shown != before
         return tuple(self._facts)
 
     def _emit(
-        self, kind: FactKind, poll: Poll, uncertainty: float, node: str | None, term: int | None, detail: str = ""
+        self, kind: FactKind, poll: Poll, uncertainty_s: float, node: str | None, term: int | None, detail: str = ""
     ) -> None:
         term = None if term == -1 or not self._has_terms else term  # a client agent reports none
-        self._facts.append(Fact(kind, poll.sent, node, term, detail, uncertainty, poll.answered))
+        self._facts.append(Fact(kind, poll.sent, node, term, detail, uncertainty_s, poll.answered))
 
     def _name(self, node: str | None) -> str:
         return "nobody" if node is None else self._short.get(node, node)
 
-    def _note_answer(self, node: NodeRecord, poll: Poll, uncertainty: float) -> None:
+    def _note_response(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
         """Update the polled node's view, and emit a fact if the node began or ceased to respond."""
         before = node.view.state
         if poll.kind is PollKind.ANSWER:
@@ -143,61 +143,65 @@ class ViewMachine:
                 node.view,
                 term=poll.term if self._has_terms else None,
                 ready=poll.ready,
-                names_leader=node.names,
+                names_leader=node.named_leader,
                 latency_s=max(0.0, poll.answered - poll.sent),
                 last_answer=poll.sent,
                 detail=poll.detail,
             )
             if before in FAILED_STATES:
-                self._emit(FactKind.NODE_BACK, poll, uncertainty, node.url, poll.term)
+                self._emit(FactKind.NODE_BACK, poll, uncertainty_s, node.url, poll.term)
             return
         node.view = replace(node.view, ready=False, detail=poll.detail)
         fact = _FAILURE_FACTS.get(self._known.state(node))
         if fact is not None and fact is not _FAILURE_FACTS.get(before):
-            self._emit(fact, poll, uncertainty, node.url, node.view.term, poll.detail)
+            self._emit(fact, poll, uncertainty_s, node.url, node.view.term, poll.detail)
 
     def _why_lost(self, node: NodeRecord) -> str:
         poll, known = node.poll, self._known
         if poll is None or poll.kind is not PollKind.ANSWER:
             return poll.detail if poll is not None else ""
-        if known.says_leading(node):
-            if node.term < known.proven:
-                return f"term {known.proven} has begun"
-            if known.deserted(node):
+        if known.claims_to_lead(node):
+            if node.term < known.proven_term:
+                return f"term {known.proven_term} has begun"
+            if known.lacks_majority(node):
                 return "no majority follows it"
-            return f"claims to lead term {node.term}" if node.jumped else f"leads term {node.term} now"
-        if not node.ready or node.names is None:
+            return f"claims to lead term {node.term}" if node.claim_jumped_term else f"leads term {node.term} now"
+        if not node.ready or node.named_leader is None:
             return poll.detail or "knows no leader"
-        return "stepped down, still names itself" if node.names == node.url else f"follows {self._name(node.names)}"
+        return (
+            "stepped down, still names itself"
+            if node.named_leader == node.url
+            else f"follows {self._name(node.named_leader)}"
+        )
 
-    def _settle_states(self, asked: NodeRecord, poll: Poll, uncertainty: float) -> None:
+    def _update_states(self, asked: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
         known = self._known
-        if known.stands(asked):
-            asked.idle_since = None
-        elif asked.idle_since is None or asked.idle_since > poll.sent:
-            asked.idle_since = poll.sent
+        if known.leads_or_is_elected(asked):
+            asked.not_leading_since = None
+        elif asked.not_leading_since is None or asked.not_leading_since > poll.sent:
+            asked.not_leading_since = poll.sent
         for node in known.nodes.values():
             state = known.state(node)
             if state is node.view.state:
                 continue
             before, node.view = node.view.state, replace(node.view, state=state, since=poll.sent)
-            own = uncertainty if node is asked else 0.0
+            own = uncertainty_s if node is asked else 0.0
             if state is NodeState.FOLLOWER_OF_DEAD:
-                names = f"still names {self._name(node.names)}"
+                names = f"still names {self._name(node.named_leader)}"
                 self._emit(FactKind.FOLLOWS_DEAD_LEADER, poll, own, node.url, node.term, names)
             elif state is NodeState.FORMER_LEADER and before is not NodeState.LEADER:
                 # a node that led until now was already reported as lost
                 self._emit(FactKind.FORMER_LEADER, poll, own, node.url, node.term, "names itself")
 
-    def _note_elected(self, node: NodeRecord, poll: Poll, uncertainty: float) -> None:
+    def _note_elected(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
         known, term = self._known, node.term
-        named = known.nodes.get(node.names or "")
-        if named is None or not node.answering or term != known.term or (named.url, term) in self._elected:
+        named = known.nodes.get(node.named_leader or "")
+        if named is None or not node.responding or term != known.term or (named.url, term) in self._elected:
             return
         if named.led_term == term or (known.leader is not None and known.leader_term >= term):
             return
         if named is node:
-            if node.claims or node.view.state is not NodeState.ELECTED:
+            if node.claims_leadership or node.view.state is not NodeState.ELECTED:
                 return
             how = "names itself"
         else:
@@ -208,16 +212,16 @@ class ViewMachine:
                 return
             how = f"named by {self._name(node.url)}"
         self._elected.add((named.url, term))
-        self._emit(FactKind.ELECTED, poll, uncertainty, named.url, term, how)
+        self._emit(FactKind.ELECTED, poll, uncertainty_s, named.url, term, how)
 
-    def _note_claims(self, asked: NodeRecord, poll: Poll, uncertainty: float) -> None:
+    def _note_claims(self, asked: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
         """Emit facts for nodes that claim to lead but don't: two in the same term, or one of an older term."""
         known = self._known
         for node in known.nodes.values():
             if node.view.state is not NodeState.STALE_LEADER or node.poll is None:
                 self._stale.discard(node.url)
                 continue
-            own = uncertainty if node is asked else 0.0
+            own = uncertainty_s if node is asked else 0.0
             if known.leader is not None and node.term == known.leader_term and self._has_terms:
                 if (node.url, node.term) not in self._split:
                     self._split.add((node.url, node.term))
@@ -225,32 +229,32 @@ class ViewMachine:
                     self._emit(FactKind.SPLIT_CLAIM, poll, own, node.url, node.term, other)
                 self._stale.add(node.url)
             elif node.url not in self._stale:
-                superseded = node.term < known.proven
+                superseded = node.term < known.proven_term
                 # The poll was sent before the higher term was known, so the answer does not contradict that term.
                 if superseded and node.poll.sent <= known.proven_since:
                     continue
                 self._stale.add(node.url)
-                against = f"term {known.proven} has begun" if superseded else "others name another leader"
-                if not superseded and known.deserted(node):
+                against = f"term {known.proven_term} has begun" if superseded else "others name another leader"
+                if not superseded and known.lacks_majority(node):
                     against = "no majority follows it"
                 self._emit(FactKind.STALE_LEADER, poll, own, node.url, node.term, against)
 
-    def _note_elsewhere(self, poll: Poll) -> None:
+    def _note_unconfigured_leader(self, poll: Poll) -> None:
         """Emit a fact for a leader at an unconfigured address, after a wait: a newly elected node can look the same."""
         if self._known.leader is not None:
-            self._elsewhere, self._told_elsewhere = (None, 0.0), None
+            self._elsewhere, self._reported_elsewhere = (None, 0.0), None
             return
-        named = self.view(poll.sent).stranger
+        named = self.view(poll.sent).unconfigured_leader
         if named != self._elsewhere[0]:
             self._elsewhere = (named, poll.sent)
-        elif named not in (None, self._told_elsewhere) and poll.sent - self._elsewhere[1] > ELECTED_S:
-            self._told_elsewhere = named
+        elif named not in (None, self._reported_elsewhere) and poll.sent - self._elsewhere[1] > ELECTED_S:
+            self._reported_elsewhere = named
             self._emit(FactKind.LEADER_ELSEWHERE, poll, 0.0, None, self._known.term, named or "")
 
-    def _note_agreement(self, poll: Poll, uncertainty: float) -> None:
+    def _note_agreement(self, poll: Poll, uncertainty_s: float) -> None:
         known = self._known
-        live = [node for node in known.nodes.values() if node.answering and not node.proxy]
-        named = {(node.names if node.ready else None, node.term) for node in live}
+        live = [node for node in known.nodes.values() if node.responding and not node.proxy]
+        named = {(node.named_leader if node.ready else None, node.term) for node in live}
         on, term = next(iter(named)) if len(named) == 1 else (None, -1)
         all_asked = all(node.poll is not None for node in known.nodes.values()) or self._agreed
         if term != known.term or not all_asked:
@@ -261,5 +265,5 @@ class ViewMachine:
         if agreed and not self._agreed:
             # An earlier poll can be the last to be answered, but nodes can't agree on a leader before it leads.
             at = min(max(poll.sent, known.leader_since), poll.answered)
-            self._facts.append(Fact(FactKind.ALL_AGREE, at, on, self.leader_term, "", uncertainty, poll.answered))
+            self._facts.append(Fact(FactKind.ALL_AGREE, at, on, self.leader_term, "", uncertainty_s, poll.answered))
         self._agreed = agreed

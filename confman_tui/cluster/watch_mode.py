@@ -9,17 +9,17 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from confman_tui.cluster.states import FAILED_STATES, WELL_STATES, ClusterView, Poll, PollKind
+from confman_tui.cluster.states import FAILED_STATES, HEALTHY_STATES, ClusterView, Poll, PollKind
 
 DEFAULT_POLL_S = 0.25
-DEFAULT_POLL_ALERT_S = 0.05
+DEFAULT_FAST_POLL_S = 0.05
 DEADLINE_S = 0.39
 """The default timeout of a poll."""
 PROBE_TIMEOUT_S = 2.0
 PROBE_IDLE_S = 1.0
 """Between probe writes in normal mode while no run is in progress."""
-PROBE_ALERT_S = 0.05
-WELL_FOR_S = 3.0
+FAST_PROBE_S = 0.05
+HEALTHY_FOR_S = 3.0
 """How long the cluster must be healthy before fast mode ends."""
 LATE_POLL_S = 0.2
 """A poll that takes longer is a sign of trouble."""
@@ -44,24 +44,24 @@ class WatchPace:
 
     poll_s: float = DEFAULT_POLL_S
     """Between two polls of a node in normal mode."""
-    poll_alert_s: float = DEFAULT_POLL_ALERT_S
+    poll_alert_s: float = DEFAULT_FAST_POLL_S
     """Between two polls of a node in fast mode."""
     probe_s: float | None = None
     """A probe write is sent when no write was started for this long, in either mode; 0: never; None: as needed."""
     poll_timeout_s: float = DEADLINE_S
 
-    def polls_every(self, alert: bool) -> float:
-        return min(self.poll_s, self.poll_alert_s) if alert else self.poll_s
+    def polls_every(self, fast: bool) -> float:
+        return min(self.poll_s, self.poll_alert_s) if fast else self.poll_s
 
-    def probes_every(self, alert: bool, running: bool) -> float:
+    def probes_every(self, fast: bool, running: bool) -> float:
         """Return the seconds without a write after which the probe writes; 0: never.
 
         During a run, the load's own writes show whether writing works, and probe writes would slow down its reads.
         """
         if self.probe_s is not None:
             return self.probe_s
-        if alert:
-            return PROBE_ALERT_S
+        if fast:
+            return FAST_PROBE_S
         return 0.0 if running else PROBE_IDLE_S
 
 
@@ -87,7 +87,7 @@ class WatchUse:
             scrapes=self.scrapes - before.scrapes,
         )
 
-    def with_more(self, more: WatchUse) -> WatchUse:
+    def plus(self, more: WatchUse) -> WatchUse:
         return replace(
             self,
             polls=self.polls + more.polls,
@@ -97,80 +97,80 @@ class WatchUse:
         )
 
 
-class WatchMode:
+class PollingMode:
     """Switches between normal and fast polling. Starts fast, until the nodes first agree on a leader."""
 
     def __init__(self, at: float) -> None:
-        self.alert = True
+        self.fast = True
         self.reason = "nothing is known yet"
         """What started the current or last period of fast polling."""
-        self._sign_at = at
-        self._well_since: float | None = None
-        self._first = True
+        self._last_trouble_at = at
+        self._healthy_since: float | None = None
+        self._starting = True
         """Whether there was no trouble yet, and the nodes have not agreed yet."""
-        self._answered: dict[str, bool] = {}
+        self._last_poll_succeeded: dict[str, bool] = {}
 
-    def sign(self, at: float, reason: str) -> bool:
+    def report_trouble(self, at: float, reason: str) -> bool:
         """Record a sign of trouble, present or expected; return whether this started fast mode."""
-        self._sign_at = max(self._sign_at, at)
-        self._well_since = None
-        self._first = False
-        if self.alert:
+        self._last_trouble_at = max(self._last_trouble_at, at)
+        self._healthy_since = None
+        self._starting = False
+        if self.fast:
             return False
-        self.alert, self.reason = True, reason
+        self.fast, self.reason = True, reason
         return True
 
     def polled(self, poll: Poll, changed: bool) -> bool:
         """Record a poll; return whether it started fast mode. ``changed``: it changed a leader, term or state."""
         answered = poll.kind is PollKind.ANSWER
-        before, self._answered[poll.node] = self._answered.get(poll.node, True), answered
-        if changed and not (self._first and answered):
-            return self.sign(poll.answered, f"{poll.node}: {_change(poll)}")
+        before, self._last_poll_succeeded[poll.node] = self._last_poll_succeeded.get(poll.node, True), answered
+        if changed and not (self._starting and answered):
+            return self.report_trouble(poll.answered, f"{poll.node}: {_format_change(poll)}")
         # a node that was already away is no news, one that answered until now is
         if before and not answered:
-            return self.sign(poll.answered, f"{poll.node}: {poll.detail or poll.kind.value}")
+            return self.report_trouble(poll.answered, f"{poll.node}: {poll.detail or poll.kind.value}")
         if answered and poll.answered - poll.sent > LATE_POLL_S:
-            return self.sign(poll.answered, f"{poll.node}: its answer was late")
+            return self.report_trouble(poll.answered, f"{poll.node}: its answer was late")
         return False
 
-    def waits_for(self, node: str, at: float) -> bool:
+    def on_late_poll(self, node: str, at: float) -> bool:
         """Record that a poll has been pending for `LATE_POLL_S`; return whether this started fast mode."""
-        return self._answered.get(node, True) and self.sign(at, f"{node}: no answer yet")
+        return self._last_poll_succeeded.get(node, True) and self.report_trouble(at, f"{node}: no answer yet")
 
     def tick(self, at: float, view: ClusterView, started: float, acknowledged: float) -> bool:
         """End fast mode if the trouble is over, and return whether it ended.
 
         ``started`` and ``acknowledged`` are the start times of the last write and the last acknowledged write; 0: none.
         """
-        if not self.alert:
+        if not self.fast:
             return False
         # Without any writes (the probe is off, the run only reads), there is none to wait for.
-        writes_go = acknowledged > self._sign_at or started <= self._sign_at
-        if not (writes_go and agrees(view)):
-            self._well_since = None
-        elif self._first:
-            self._first = self.alert = False
+        writes_go = acknowledged > self._last_trouble_at or started <= self._last_trouble_at
+        if not (writes_go and all_follow_leader(view)):
+            self._healthy_since = None
+        elif self._starting:
+            self._starting = self.fast = False
             return True
-        elif self._well_since is None:
-            self._well_since = at
-        elif at - self._well_since >= WELL_FOR_S:
-            self.alert = False
+        elif self._healthy_since is None:
+            self._healthy_since = at
+        elif at - self._healthy_since >= HEALTHY_FOR_S:
+            self.fast = False
             return True
         return False
 
 
-def agrees(view: ClusterView) -> bool:
+def all_follow_leader(view: ClusterView) -> bool:
     """Return whether all responding nodes follow one leader. A node that stays down must not prolong fast mode."""
     if view.leader is None:
         return False
     return all(
         node.state in FAILED_STATES
-        or (node.state in WELL_STATES and node.names_leader == view.leader and node.term in (None, view.term))
+        or (node.state in HEALTHY_STATES and node.names_leader == view.leader and node.term in (None, view.term))
         for node in view.present
     )
 
 
-def _change(poll: Poll) -> str:
+def _format_change(poll: Poll) -> str:
     if poll.kind is not PollKind.ANSWER:
         return poll.detail or poll.kind.value
     ready = "ready" if poll.ready else "not ready"

@@ -8,30 +8,30 @@ from copy import copy
 
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.health.record import HealthRecord
-from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, Fact, NodeState
+from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, Fact, NodeState
 
 MAX_MEMBER_CHANGES = 1000
 
 
-class Watched:
+class WatchSummary:
     """Accumulates views, facts and elections, in order. Times are on the program's clock."""
 
     def __init__(self) -> None:
         self.view: ClusterView | None = None
         self.began: float | None = None
         """The time of the first view."""
-        self.ever_led = False
-        self.longest_s = 0.0
+        self.leader_ever_seen = False
+        self.longest_leaderless_s = 0.0
         """Of the periods that have ended."""
-        self.evidence = ""
+        self.last_spurious_evidence = ""
         self.member_changes: tuple[Fact, ...] = ()
         self.health = HealthRecord()
-        self._without_s = 0.0
-        self._without_since: float | None = None
+        self._past_leaderless_s = 0.0
+        self._leaderless_since: float | None = None
         self.causes: dict[float, ElectionCause] = {}
         """By the election's origin, so that an election measured again counts once."""
 
-    def copy(self) -> Watched:
+    def copy(self) -> WatchSummary:
         kept = copy(self)
         kept.causes = dict(self.causes)
         kept.health = self.health.copy()
@@ -41,38 +41,43 @@ class Watched:
         match news:
             case ClusterView(leader=None) if any(node.state is NodeState.UNKNOWN for node in news.nodes):
                 pass  # the leader may not have been asked yet
-            case ClusterView(leader=None) if not self.ever_led and _names_unlisted_leader(news):
+            case ClusterView(leader=None) if not self.leader_ever_seen and _names_unlisted_leader(news):
                 pass  # the next poll confirms it
-            case ClusterView(leader=None) if self._without_since is None:
+            case ClusterView(leader=None) if self._leaderless_since is None:
                 led = self.view.leader if self.view is not None else None
                 lost = (node.since for node in news.nodes if node.node == led and node.state is not NodeState.LEADER)
-                self._without_since = next(lost, None) or news.at
-            case ClusterView(leader=str()) if self._without_since is not None:
-                seconds = max(0.0, (news.leader_since or news.at) - self._without_since)
-                self._without_since = None  # first, so that Prometheus' thread never counts this period twice
-                self._without_s, self.longest_s = self._without_s + seconds, max(self.longest_s, seconds)
+                self._leaderless_since = next(lost, None) or news.at
+            case ClusterView(leader=str()) if self._leaderless_since is not None:
+                seconds = max(0.0, (news.leader_since or news.at) - self._leaderless_since)
+                self._leaderless_since = None  # first, so that Prometheus' thread never counts this period twice
+                self._past_leaderless_s, self.longest_leaderless_s = (
+                    self._past_leaderless_s + seconds,
+                    max(self.longest_leaderless_s, seconds),
+                )
             case Fact(kind) if kind.changes_membership:
                 self.member_changes = (*self.member_changes, news)[-MAX_MEMBER_CHANGES:]
             case Election() if not news.stalled:
                 self.causes[news.origin] = news.cause or ElectionCause.UNKNOWN
-                self.evidence = news.evidence if news.cause is ElectionCause.SPURIOUS else self.evidence
+                self.last_spurious_evidence = (
+                    news.evidence if news.cause is ElectionCause.SPURIOUS else self.last_spurious_evidence
+                )
         if isinstance(news, ClusterView):
             self.began, self.view = self.began or news.at, news
-            self.ever_led |= news.leader is not None
+            self.leader_ever_seen |= news.leader is not None
 
     @property
     def elections(self) -> Mapping[ElectionCause, int]:
         counts = Counter(self.causes.values())
         return {cause: counts[cause] for cause in ElectionCause}
 
-    def without_leader_s(self, now: float) -> float:
-        return self._without_s + self.since_leader_s(now)
+    def total_leaderless_s(self, now: float) -> float:
+        return self._past_leaderless_s + self.current_leaderless_s(now)
 
-    def since_leader_s(self, now: float) -> float:
-        return max(0.0, now - self._without_since) if self._without_since is not None else 0.0
+    def current_leaderless_s(self, now: float) -> float:
+        return max(0.0, now - self._leaderless_since) if self._leaderless_since is not None else 0.0
 
-    def answers(self) -> Mapping[str, bool]:
-        return {node.node: node.state not in NO_ANSWER_STATES for node in self.view.present} if self.view else {}
+    def responding_by_node(self) -> Mapping[str, bool]:
+        return {node.node: node.state not in NO_RESPONSE_STATES for node in self.view.present} if self.view else {}
 
 
 def _names_unlisted_leader(view: ClusterView) -> bool:

@@ -15,10 +15,10 @@ EXIT_GENERATOR_BOUND = 6
 EXIT_WORKERS = 7
 EXIT_WORSE = 8
 EXIT_THRESHOLD = 9
-EXIT_UNEXPLAINED_READ = 10
-EXIT_UNJUDGED = 11
+EXIT_NOT_LINEARIZABLE = 10
+EXIT_INCONCLUSIVE = 11
 EXIT_UNWRITTEN = 12
-EXIT_LEFT = 13
+EXIT_DATA_LEFT_BEHIND = 13
 EXIT_UNHEALTHY = 14
 EXIT_CRASH = 70
 """EX_SOFTWARE of sysexits.h."""
@@ -35,10 +35,10 @@ EXIT_CODES = {
     EXIT_WORKERS: "a worker did not start, did not join or was lost: the results are invalid",
     EXIT_WORSE: "compare --fail-on worse: a metric is worse",
     EXIT_THRESHOLD: "a threshold (--threshold) failed, or there was no data to check it against",
-    EXIT_UNEXPLAINED_READ: "--check-reads strict, check: the history is not linearizable",
-    EXIT_UNJUDGED: "inconclusive: a check could not finish, or a fault did not take effect",
+    EXIT_NOT_LINEARIZABLE: "--check-reads strict, check: the history is not linearizable",
+    EXIT_INCONCLUSIVE: "inconclusive: a check could not finish, or a fault did not take effect",
     EXIT_UNWRITTEN: "results could not be written",
-    EXIT_LEFT: "benchmark data could not be removed from the cluster",
+    EXIT_DATA_LEFT_BEHIND: "benchmark data could not be removed from the cluster",
     EXIT_UNHEALTHY: "status: the cluster is degraded or unavailable; watch: an alarm blocked writes",
     EXIT_CRASH: "internal error",
     EXIT_INTERRUPTED: "interrupted; results are saved and the benchmark data is removed",
@@ -46,9 +46,9 @@ EXIT_CODES = {
 """The meaning of each exit code in ``--help``."""
 
 EXIT_ORDER = (
-    *(EXIT_CRASH, EXIT_INTERRUPTED, EXIT_LOST, EXIT_USAGE, EXIT_NO_CLUSTER, EXIT_UNEXPLAINED_READ, EXIT_UNWRITTEN),
-    *(EXIT_WORKERS, EXIT_UNJUDGED, EXIT_UNHEALTHY, EXIT_UNAVAILABLE, EXIT_THRESHOLD, EXIT_WORSE),
-    *(EXIT_GENERATOR_BOUND, EXIT_NO_SUCCESS, EXIT_LEFT),
+    *(EXIT_CRASH, EXIT_INTERRUPTED, EXIT_LOST, EXIT_USAGE, EXIT_NO_CLUSTER, EXIT_NOT_LINEARIZABLE, EXIT_UNWRITTEN),
+    *(EXIT_WORKERS, EXIT_INCONCLUSIVE, EXIT_UNHEALTHY, EXIT_UNAVAILABLE, EXIT_THRESHOLD, EXIT_WORSE),
+    *(EXIT_GENERATOR_BOUND, EXIT_NO_SUCCESS, EXIT_DATA_LEFT_BEHIND),
 )
 """If several exit codes apply, the first in this order is used."""
 

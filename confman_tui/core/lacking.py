@@ -11,10 +11,10 @@ from enum import StrEnum
 
 from confman_tui.core.errors import EXIT_CRASH, EXIT_USAGE, ExitReason
 
-_MOST_CAUSES = 50
+_MAX_CAUSES = 50
 
 
-class Lack(StrEnum):
+class LocalLimit(StrEnum):
     """A resource or permission that this machine or process can lack. The values are shown to the user."""
 
     FILES = "out of file descriptors"
@@ -27,50 +27,50 @@ class Lack(StrEnum):
 
 
 _BY_ERRNO = {
-    errno.EMFILE: Lack.FILES,
-    errno.ENFILE: Lack.FILES,
-    errno.EADDRNOTAVAIL: Lack.PORTS,
-    errno.EADDRINUSE: Lack.PORTS,
-    errno.ENOMEM: Lack.MEMORY,
-    errno.ENOBUFS: Lack.MEMORY,
-    errno.ENETDOWN: Lack.NETWORK,
-    errno.ENETUNREACH: Lack.NETWORK,
-    errno.EACCES: Lack.PERMISSION,
-    errno.EPERM: Lack.PERMISSION,
+    errno.EMFILE: LocalLimit.FILES,
+    errno.ENFILE: LocalLimit.FILES,
+    errno.EADDRNOTAVAIL: LocalLimit.PORTS,
+    errno.EADDRINUSE: LocalLimit.PORTS,
+    errno.ENOMEM: LocalLimit.MEMORY,
+    errno.ENOBUFS: LocalLimit.MEMORY,
+    errno.ENETDOWN: LocalLimit.NETWORK,
+    errno.ENETUNREACH: LocalLimit.NETWORK,
+    errno.EACCES: LocalLimit.PERMISSION,
+    errno.EPERM: LocalLimit.PERMISSION,
 }
-_LIMITS = {
-    Lack.THREADS: "`ulimit -u`, or the container's limit of processes, by 64 or more",
-    Lack.FILES: "`ulimit -n` to 1024 or more",
-    Lack.MEMORY: "`ulimit -v`, or the container's limit of memory",
+_LIMIT_TO_RAISE = {
+    LocalLimit.THREADS: "`ulimit -u`, or the container's limit of processes, by 64 or more",
+    LocalLimit.FILES: "`ulimit -n` to 1024 or more",
+    LocalLimit.MEMORY: "`ulimit -v`, or the container's limit of memory",
 }
-_BY_RESOLVER = {socket.EAI_AGAIN: Lack.NAMES, socket.EAI_MEMORY: Lack.MEMORY}
+_BY_RESOLVER = {socket.EAI_AGAIN: LocalLimit.NAMES, socket.EAI_MEMORY: LocalLimit.MEMORY}
 
 
-def lacking(error: BaseException) -> Lack | None:
+def local_limit_of(error: BaseException) -> LocalLimit | None:
     """Return the limit that made a request, or the start of a thread or process, fail; None for other errors."""
     if isinstance(error, BlockingIOError):
-        return Lack.THREADS  # of a fork; among an error's causes it only says that a socket had to wait
-    causes = tuple(chain(error))
+        return LocalLimit.THREADS  # of a fork; among an error's causes it only says that a socket had to wait
+    causes = tuple(error_chain(error))
     # a host name can have an IPv6 address that this machine can't use, beside the address that reached the node
-    refused = any(isinstance(one, ConnectionRefusedError) for one in causes)
-    for one in causes:
-        if isinstance(one, MemoryError):
-            return Lack.MEMORY
-        if isinstance(one, RuntimeError) and "can't start new thread" in str(one):
-            return Lack.THREADS
+    refused = any(isinstance(cause, ConnectionRefusedError) for cause in causes)
+    for cause in causes:
+        if isinstance(cause, MemoryError):
+            return LocalLimit.MEMORY
+        if isinstance(cause, RuntimeError) and "can't start new thread" in str(cause):
+            return LocalLimit.THREADS
         # the numbers of TLS errors are OpenSSL's
-        if isinstance(one, OSError) and one.errno is not None and not isinstance(one, ssl.SSLError):
-            found = (_BY_RESOLVER if isinstance(one, socket.gaierror) else _BY_ERRNO).get(one.errno)
-            if found is not None and not (refused and found in (Lack.PORTS, Lack.NETWORK)):
+        if isinstance(cause, OSError) and cause.errno is not None and not isinstance(cause, ssl.SSLError):
+            found = (_BY_RESOLVER if isinstance(cause, socket.gaierror) else _BY_ERRNO).get(cause.errno)
+            if found is not None and not (refused and found in (LocalLimit.PORTS, LocalLimit.NETWORK)):
                 return found
     return None
 
 
-def chain(error: BaseException) -> Iterator[BaseException]:
+def error_chain(error: BaseException) -> Iterator[BaseException]:
     """Yield an error, its causes and contexts, and the members of exception groups, each once."""
     pending: list[BaseException | None] = [error]
     seen: set[int] = set()
-    while pending and len(seen) < _MOST_CAUSES:
+    while pending and len(seen) < _MAX_CAUSES:
         current = pending.pop()
         if current is None or id(current) in seen:
             continue
@@ -96,9 +96,9 @@ def check_threads(count: int) -> None:
             thread.join()
 
 
-def reason_of(error: BaseException) -> ExitReason:
+def exit_reason_of(error: BaseException) -> ExitReason:
     """Return the exit reason for an unexpected error: a local limit, or else an internal error."""
-    lack = lacking(error)
-    if lack is not None and lack in _LIMITS:
-        return ExitReason(EXIT_USAGE, f"this machine can't run it ({lack}): raise {_LIMITS[lack]}")
+    limit = local_limit_of(error)
+    if limit is not None and limit in _LIMIT_TO_RAISE:
+        return ExitReason(EXIT_USAGE, f"this machine can't run it ({limit}): raise {_LIMIT_TO_RAISE[limit]}")
     return ExitReason(EXIT_CRASH, f"internal error: {type(error).__name__}: {error}")

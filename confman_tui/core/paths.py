@@ -20,7 +20,7 @@ APP = "confman-tui"
 CONFIG_NAME = "config.toml"
 
 
-def settle_home() -> None:
+def ensure_home() -> None:
     """Set HOME to ``/``, as a login does, if the user has no home (an unknown user id in a container)."""
     try:
         Path.home()
@@ -66,13 +66,13 @@ def ensure_folder(folder: Path) -> Path:
     return folder
 
 
-def needed_folder(folder: Path) -> Path:
+def writable_folder_or_fallback(folder: Path) -> Path:
     """Create and return the folder or, if it is not writable, a fallback. Raises UsageError if there is none.
 
     The fallbacks are the state folder and, unless XDG_STATE_HOME is set, a private temporary folder.
     """
     try:
-        return _writable(folder)
+        return _ensure_writable(folder)
     except OSError as error:
         for other in (_state_folder, _temporary_folder):
             with contextlib.suppress(OSError):
@@ -83,7 +83,7 @@ def needed_folder(folder: Path) -> Path:
         ) from error
 
 
-def _writable(folder: Path) -> Path:
+def _ensure_writable(folder: Path) -> Path:
     ensure_folder(folder)
     if not os.access(folder, os.W_OK | os.X_OK):
         raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
@@ -91,14 +91,14 @@ def _writable(folder: Path) -> Path:
 
 
 def _state_folder() -> Path:
-    return _writable(state_dir())
+    return _ensure_writable(state_dir())
 
 
 def _temporary_folder() -> Path:
     """Return a private folder for users whose home is missing or read-only, as in many containers."""
     if os.environ.get("XDG_STATE_HOME"):
         raise FileNotFoundError("it was named")
-    folder = _writable(Path(tempfile.gettempdir()) / f"{APP}-{os.getuid()}")
+    folder = _ensure_writable(Path(tempfile.gettempdir()) / f"{APP}-{os.getuid()}")
     found = folder.lstat()
     # Everybody may write to the folder above: this one must be nobody else's.
     if not stat.S_ISDIR(found.st_mode) or found.st_uid != os.getuid() or found.st_mode & 0o022:

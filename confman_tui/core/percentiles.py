@@ -11,7 +11,7 @@ from bisect import bisect_left
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import accumulate
 
-_PARTS = 10_000
+_UNITS_PER_PERCENT = 10_000
 """Percentiles are counted in whole units (99.9999 is the finest), which avoids rounding errors."""
 
 
@@ -20,7 +20,7 @@ def nearest_rank(percent: float, count: int) -> int:
 
     In floating point, 99.9 % of 1,000 values would be rank 1,000, and that of 100 million values one too high.
     """
-    return max(1, -(-round(percent * _PARTS) * count // (100 * _PARTS)))
+    return max(1, -(-round(percent * _UNITS_PER_PERCENT) * count // (100 * _UNITS_PER_PERCENT)))
 
 
 def percentile(values: Sequence[float], percent: float) -> float:

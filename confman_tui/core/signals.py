@@ -23,20 +23,20 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import NoReturn
 
-ENDING = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-LEAVES_WITHIN_S = 0.7
+EXIT_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+FORCED_EXIT_DELAY_S = 0.7
 """After the second signal the program ends within this time, even if its orderly end hangs."""
 EXIT_INTERRUPTED = 130
 """As in `confman_tui.core.errors`, which takes longer to import."""
 
 
-def heeded() -> tuple[signal.Signals, ...]:
-    return tuple(number for number in ENDING if signal.getsignal(number) is not signal.SIG_IGN)
+def unignored_exit_signals() -> tuple[signal.Signals, ...]:
+    return tuple(number for number in EXIT_SIGNALS if signal.getsignal(number) is not signal.SIG_IGN)
 
 
-def stand() -> None:
+def install_exit_handlers() -> None:
     """Make each exit signal end the program at once from now on. Main thread only."""
-    for number in heeded():
+    for number in unignored_exit_signals():
         signal.signal(number, _end_at_once)
     # If this was ignored, the system would forget how child processes ended.
     signal.signal(signal.SIGCHLD, signal.SIG_DFL)
@@ -49,7 +49,7 @@ def _end_at_once(number: int, frame: FrameType | None) -> None:
 
 
 @contextmanager
-def handled(
+def handle_exit_signals(
     first: Callable[[str], object], again: Callable[[str], object], last_resort: Callable[[], object] = lambda: None
 ) -> Iterator[None]:
     """Call ``first`` with the first signal's name, and ``again`` for each further signal. Main thread only.
@@ -57,16 +57,16 @@ def handled(
     Both may run between any two steps of the main thread. The program is forced to exit 0.7 s after the second signal,
     for instance if the terminal accepts no output; ``last_resort`` is called just before, on another thread.
     """
-    came = 0
+    received = 0
 
     def on_signal(number: int, frame: FrameType | None) -> None:
-        nonlocal came
-        came += 1
-        if came == 2:
-            end_soon(last_resort)
-        (first if came == 1 else again)(signal.Signals(number).name)
+        nonlocal received
+        received += 1
+        if received == 2:
+            schedule_forced_exit(last_resort)
+        (first if received == 1 else again)(signal.Signals(number).name)
 
-    before = {number: signal.signal(number, on_signal) for number in heeded()}
+    before = {number: signal.signal(number, on_signal) for number in unignored_exit_signals()}
     try:
         yield
     finally:
@@ -74,11 +74,11 @@ def handled(
             signal.signal(number, handler)
 
 
-def end_soon(last_resort: Callable[[], object] = lambda: None) -> None:
+def schedule_forced_exit(last_resort: Callable[[], object] = lambda: None) -> None:
     """Exit with code 130 after 0.7 s, whatever the threads are waiting for."""
 
     def wait_and_end() -> None:
-        time.sleep(LEAVES_WITHIN_S)
+        time.sleep(FORCED_EXIT_DELAY_S)
         try:
             last_resort()
         finally:
@@ -88,7 +88,7 @@ def end_soon(last_resort: Callable[[], object] = lambda: None) -> None:
     _thread.start_new_thread(wait_and_end, ())
 
 
-def end(code: int) -> NoReturn:
+def exit_program(code: int) -> NoReturn:
     """Exit after the atexit functions, skipping Python's shutdown, in which a signal would change the exit code."""
     if sys.flags.dev_mode:
         sys.exit(code)  # with this option, resource warnings are wanted, and only a full shutdown prints them

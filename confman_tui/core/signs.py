@@ -7,7 +7,7 @@ import unicodedata
 LIMITED_TERMINALS = frozenset({"linux", "vt100", "vt102", "vt220"})
 """Values of TERM for consoles whose fonts have little more than code page 437."""
 
-_ASCII_TWINS = {
+_ASCII_SUBSTITUTES = {
     "#": "█■▮⚑▇▉▊▋▛▜▙▟",
     "*": "★◆●•▆",
     "+": "☆╍✓✔▒▅╭╮╰╯┌┐└┘├┤┬┴┼",
@@ -37,25 +37,36 @@ _ASCII_TWINS = {
     "u": "µ",
     " ": "\u00a0\u2009\u202f",
 }
-_CONSOLE_TWINS = {"┌": "╭", "┐": "╮", "└": "╰", "┘": "╯", "═": "━", "│": "┃", "•": "●", "√": "✓✔", "►": "▸▶", "◄": "◀"}
-_CONSOLE_TWINS |= {"▀": "▘▝", "▄": "▖▗▃", "█": "▚▞▛▜▙▟▅▆▇"}
-_ON_CONSOLE = frozenset(bytes(range(128, 256)).decode("cp437") + "•○◄►▲▼↑↓→←↔↕§¶⌂")
+_CONSOLE_SUBSTITUTES = {
+    "┌": "╭",
+    "┐": "╮",
+    "└": "╰",
+    "┘": "╯",
+    "═": "━",
+    "│": "┃",
+    "•": "●",
+    "√": "✓✔",
+    "►": "▸▶",
+    "◄": "◀",
+}
+_CONSOLE_SUBSTITUTES |= {"▀": "▘▝", "▄": "▖▗▃", "█": "▚▞▛▜▙▟▅▆▇"}
+_CONSOLE_GLYPHS = frozenset(bytes(range(128, 256)).decode("cp437") + "•○◄►▲▼↑↓→←↔↕§¶⌂")
 
 
-def _braille(top: str, bottom: str, both: str) -> dict[int, str]:
+def _braille_substitutes(top: str, bottom: str, both: str) -> dict[int, str]:
     """Map each Braille pattern to a substitute, by which halves of its cell have dots."""
     halves = {(True, False): top, (False, True): bottom, (True, True): both, (False, False): " "}
     return {0x2800 + dots: halves[bool(dots & 0b11011), bool(dots & 0b11100100)] for dots in range(256)}
 
 
-def _table(twins: dict[str, str]) -> dict[int, str]:
+def _translation_table(twins: dict[str, str]) -> dict[int, str]:
     return {ord(sign): twin for twin, signs in twins.items() for sign in signs}
 
 
-ASCII = _table(_ASCII_TWINS) | _braille("'", ".", ":")
+ASCII = _translation_table(_ASCII_SUBSTITUTES) | _braille_substitutes("'", ".", ":")
 """A `str.translate` table from the program's glyphs to ASCII."""
-CONSOLE = {sign: twin for sign, twin in ASCII.items() if chr(sign) not in _ON_CONSOLE}
-CONSOLE |= _table(_CONSOLE_TWINS) | _braille("▀", "▄", "█")
+CONSOLE = {sign: twin for sign, twin in ASCII.items() if chr(sign) not in _CONSOLE_GLYPHS}
+CONSOLE |= _translation_table(_CONSOLE_SUBSTITUTES) | _braille_substitutes("▀", "▄", "█")
 """A `str.translate` table for the glyphs that a console's font lacks."""
 
 

@@ -15,8 +15,8 @@ from typing import Any, TextIO, cast
 from confman_tui.core import signs
 from confman_tui.core.errors import UsageError
 
-IN_ASCII = "confman-tui-ascii"
-CONSOLE = "utf_8_console"
+ASCII_ERROR_HANDLER = "confman-tui-ascii"
+CONSOLE_ENCODING = "utf_8_console"
 
 
 def open_missing_streams() -> None:
@@ -37,12 +37,12 @@ def open_missing_streams() -> None:
         sys.stdout = open(1, "w", encoding="utf-8", closefd=False)  # noqa: SIM115
     if sys.stderr is None:
         sys.stderr = open(2, "w", encoding="utf-8", closefd=False)  # noqa: SIM115
-    write_what_can_not_be_encoded()
+    install_encoding_fallbacks()
     if sys.stderr is sys.__stderr__:
-        sys.stderr = _BestEffort(cast(TextIO, sys.stderr))
+        sys.stderr = _BestEffortStream(cast(TextIO, sys.stderr))
 
 
-class _BestEffort:
+class _BestEffortStream:
     """Standard error that drops what can't be written, so that a closed terminal never changes the exit code."""
 
     def __init__(self, stream: TextIO) -> None:
@@ -61,15 +61,15 @@ class _BestEffort:
         return getattr(self._stream, name)
 
 
-def write_what_can_not_be_encoded() -> None:
+def install_encoding_fallbacks() -> None:
     """Make standard output and error replace what their encoding or their console's font lacks, instead of raising."""
-    codecs.register_error(IN_ASCII, _in_ascii)
-    codecs.register(lambda name: _ConsoleEncoder.codec() if name == CONSOLE else None)
+    codecs.register_error(ASCII_ERROR_HANDLER, _replace_with_ascii)
+    codecs.register(lambda name: _ConsoleEncoder.codec() if name == CONSOLE_ENCODING else None)
     limited = os.environ.get("TERM") in signs.LIMITED_TERMINALS
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):
             console = limited and stream.isatty() and stream.encoding.lower() == "utf-8"
-            stream.reconfigure(encoding=CONSOLE if console else None, errors=IN_ASCII)
+            stream.reconfigure(encoding=CONSOLE_ENCODING if console else None, errors=ASCII_ERROR_HANDLER)
 
 
 class _ConsoleEncoder(codecs.IncrementalEncoder):
@@ -85,17 +85,17 @@ class _ConsoleEncoder(codecs.IncrementalEncoder):
             codecs.lookup("utf-8").decode,
             incrementalencoder=cls,
             incrementaldecoder=codecs.lookup("utf-8").incrementaldecoder,
-            name=CONSOLE,
+            name=CONSOLE_ENCODING,
         )
 
 
-def _in_ascii(error: UnicodeError) -> tuple[str, int]:
+def _replace_with_ascii(error: UnicodeError) -> tuple[str, int]:
     if not isinstance(error, UnicodeEncodeError):
         raise error
     return signs.in_ascii(error.object[error.start : error.end]), error.end
 
 
-def check_can_show(environ: Mapping[str, str]) -> None:
+def check_terminal_supports_tui(environ: Mapping[str, str]) -> None:
     """Raise UsageError if the terminal can't move its cursor or has no size: the TUI might redraw endlessly."""
     if environ.get("TERM") == "dumb":
         raise UsageError("the TUI needs a terminal that can move its cursor, and TERM is dumb: use --headless")
@@ -119,10 +119,10 @@ def write_result(text: str) -> None:
     try:
         print(text, flush=True)
     except BrokenPipeError:
-        _forget_stdout()
+        _discard_stdout()
     except OSError as error:
         hung_up = error.errno == errno.EIO and stat.S_ISCHR(os.fstat(1).st_mode)
-        _forget_stdout()
+        _discard_stdout()
         if not hung_up:
             raise UsageError(f"standard output can't be written: {error.strerror}") from None
 
@@ -133,7 +133,7 @@ def try_print(text: str) -> None:
         write_result(text)
 
 
-def _forget_stdout() -> None:
+def _discard_stdout() -> None:
     """Drop buffered output, so that Python's flush at exit does not raise again."""
     with contextlib.suppress(OSError):
         os.dup2(os.open(os.devnull, os.O_WRONLY), 1)

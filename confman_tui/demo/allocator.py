@@ -13,7 +13,7 @@ from contextlib import suppress
 
 TRIM_AFTER_BYTES = 32 * 1024 * 1024
 """The heap is trimmed once the node's data has grown and shrunk by this much in total."""
-TRIM_EVERY_S = 3.0
+MIN_TRIM_INTERVAL_S = 3.0
 
 
 def _glibc_trim() -> None:
@@ -27,14 +27,14 @@ class HeapTrimmer:
 
     def __init__(self, trim: Callable[[], None] = _glibc_trim) -> None:
         self._trim = trim
-        self._held = 0
-        self._changed = 0
-        self._next = float("-inf")
+        self._data_bytes = 0
+        self._changed_bytes = 0
+        self._next_trim_at = float("-inf")
 
-    def tick(self, held: int, now: float) -> None:
+    def tick(self, data_bytes: int, now: float) -> None:
         """Trim if due. ``data_bytes`` counts values and journal; ``now`` is in seconds of any steady clock."""
-        self._changed += abs(held - self._held)
-        self._held = held
-        if self._changed >= TRIM_AFTER_BYTES and now >= self._next:
-            self._changed, self._next = 0, now + TRIM_EVERY_S
+        self._changed_bytes += abs(data_bytes - self._data_bytes)
+        self._data_bytes = data_bytes
+        if self._changed_bytes >= TRIM_AFTER_BYTES and now >= self._next_trim_at:
+            self._changed_bytes, self._next_trim_at = 0, now + MIN_TRIM_INTERVAL_S
             self._trim()

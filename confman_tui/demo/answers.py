@@ -16,14 +16,14 @@ from confman_tui.systems import confman_metrics as names
 _JSON = (b"content-type", b"application/json; charset=utf-8")
 _PROBLEM = (b"content-type", b"application/problem+json; charset=utf-8")
 _NO_BODY = (b"content-length", b"0")
-_PIECE = 200
+_ITEMS_PER_CHUNK = 200
 
-_SECTIONS = {400: "15.5.1", 404: "15.5.5", 415: "15.5.16", 503: "15.6.4"}
+_RFC_9110_SECTIONS = {400: "15.5.1", 404: "15.5.5", 415: "15.5.16", 503: "15.6.4"}
 
 _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 
 
-class Answer:
+class AsgiResponse:
     """A complete response, as an ASGI application.
 
     A body without a Content-Length header is sent chunked, as Confman's JSON is.
@@ -44,15 +44,15 @@ class Answer:
         await send({"type": "http.response.body", "body": self._body})
 
 
-def metrics(text: str) -> Answer:
-    return Answer(200, [(b"content-type", names.CONTENT_TYPE.encode())], text.encode())
+def metrics(text: str) -> AsgiResponse:
+    return AsgiResponse(200, [(b"content-type", names.CONTENT_TYPE.encode())], text.encode())
 
 
-def ok(data: Any, status: int = 200) -> Answer:
-    return Answer(status, [_JSON], _encode(data).encode("utf-8", "replace"))
+def ok(data: Any, status: int = 200) -> AsgiResponse:
+    return AsgiResponse(status, [_JSON], _encode(data).encode("utf-8", "replace"))
 
 
-class Listing:
+class StreamedList:
     """A JSON list sent in chunks: encoding 50 MB at once would block the node until its peers elect a new leader."""
 
     status = 200
@@ -63,7 +63,7 @@ class Listing:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         await send({"type": "http.response.start", "status": 200, "headers": [_JSON]})
         opening = "["
-        while piece := list(islice(self._items, _PIECE)):
+        while piece := list(islice(self._items, _ITEMS_PER_CHUNK)):
             text = opening + _encode(piece)[1:-1]
             opening = ","
             await send({"type": "http.response.body", "body": text.encode("utf-8", "replace"), "more_body": True})
@@ -73,19 +73,19 @@ class Listing:
         await send({"type": "http.response.body", "body": ending})
 
 
-def no_content() -> Answer:
-    return Answer(204, [])
+def no_content() -> AsgiResponse:
+    return AsgiResponse(204, [])
 
 
-def empty(status: int, *headers: tuple[bytes, bytes]) -> Answer:
-    return Answer(status, [_NO_BODY, *headers])
+def empty(status: int, *headers: tuple[bytes, bytes]) -> AsgiResponse:
+    return AsgiResponse(status, [_NO_BODY, *headers])
 
 
-def method_not_allowed(allowed: bytes, *, head: bool) -> Answer:
-    return Answer(405, [(b"allow", allowed)] if head else [_NO_BODY, (b"allow", allowed)])
+def method_not_allowed(allowed: bytes, *, head: bool) -> AsgiResponse:
+    return AsgiResponse(405, [(b"allow", allowed)] if head else [_NO_BODY, (b"allow", allowed)])
 
 
-def preflight(headers: Iterable[tuple[bytes, bytes]]) -> Answer | None:
+def preflight(headers: Iterable[tuple[bytes, bytes]]) -> AsgiResponse | None:
     """Return the response to a CORS preflight, or None if the OPTIONS request names no origin or no method.
 
     Everything is allowed, on any path and without an API key. `Api` adds the allow-origin header.
@@ -96,18 +96,20 @@ def preflight(headers: Iterable[tuple[bytes, bytes]]) -> Answer | None:
         return None
     allowed = [(b"access-control-allow-methods", method)]
     wanted = sent.get(b"access-control-request-headers")
-    return Answer(204, [*([(b"access-control-allow-headers", wanted)] if wanted else []), *allowed])
+    return AsgiResponse(204, [*([(b"access-control-allow-headers", wanted)] if wanted else []), *allowed])
 
 
-def redirect(address: str) -> Answer:
+def redirect(address: str) -> AsgiResponse:
     """Return a 307, so that the client repeats the request at the leader with the same method and body."""
     return empty(307, (b"location", address.encode("ascii")))
 
 
-def problem(status: int, title: str, detail: str | None = None, errors: dict[str, list[str]] | None = None) -> Answer:
+def problem(
+    status: int, title: str, detail: str | None = None, errors: dict[str, list[str]] | None = None
+) -> AsgiResponse:
     """Return an RFC 9457 problem response."""
     data: dict[str, Any] = {
-        "type": f"https://tools.ietf.org/html/rfc9110#section-{_SECTIONS[status]}",
+        "type": f"https://tools.ietf.org/html/rfc9110#section-{_RFC_9110_SECTIONS[status]}",
         "title": title,
         "status": status,
     }
@@ -116,29 +118,31 @@ def problem(status: int, title: str, detail: str | None = None, errors: dict[str
     if errors is not None:
         data["errors"] = errors
     data["traceId"] = dotnet.trace_id()
-    return Answer(status, [_PROBLEM], _encode(data).encode("utf-8", "replace"))
+    return AsgiResponse(status, [_PROBLEM], _encode(data).encode("utf-8", "replace"))
 
 
-def invalid(errors: dict[str, list[str]]) -> Answer:
+def invalid(errors: dict[str, list[str]]) -> AsgiResponse:
     return problem(400, "One or more validation errors occurred.", errors=errors)
 
 
-def unsupported_media_type() -> Answer:
+def unsupported_media_type() -> AsgiResponse:
     return problem(415, "Unsupported Media Type")
 
 
-def no_leader() -> Answer:
+def no_leader() -> AsgiResponse:
     detail = "The cluster does not have a leader. Please try again later."
     return problem(503, "No leader available", detail)
 
 
-def read_barrier_failed() -> Answer:
+def read_barrier_failed() -> AsgiResponse:
     """Return the 503 of a node that can't know which log entries it lacks."""
-    answer = problem(503, "Read barrier failed", "This node can't serve consistent reads now. Please try again later.")
-    answer.add_header(b"retry-after", b"2")
-    return answer
+    response = problem(
+        503, "Read barrier failed", "This node can't serve consistent reads now. Please try again later."
+    )
+    response.add_header(b"retry-after", b"2")
+    return response
 
 
-def replication_failed(detail: str) -> Answer:
+def replication_failed(detail: str) -> AsgiResponse:
     """Return the 503 of an indeterminate write, which may still be committed."""
     return problem(503, "Replication failed", detail)

@@ -10,11 +10,11 @@ from starlette.routing import Route, Router
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from confman_tui.demo import answers, body, dotnet
-from confman_tui.demo.answers import Answer, Listing
+from confman_tui.demo.answers import AsgiResponse, StreamedList
 from confman_tui.demo.raft import RaftNode
 from confman_tui.demo.raft_model import WriteResult
-from confman_tui.demo.resource import Call, Resource
-from confman_tui.demo.store import Entry, Namespace, Store
+from confman_tui.demo.resource import AsgiRequest, Resource
+from confman_tui.demo.store import Store, StoredEntry, StoredNamespace
 from confman_tui.systems.confman_metrics import PATH as METRICS_PATH
 
 ENTRY_NOT_REPLICATED = "Replication failed"
@@ -71,10 +71,10 @@ class Api:
 
     # -- health
 
-    async def _health(self, call: Call) -> Answer:
-        return answers.ok({"status": "healthy", "timestamp": dotnet.written_time(dotnet.now_ticks())})
+    async def _health(self, request: AsgiRequest) -> AsgiResponse:
+        return answers.ok({"status": "healthy", "timestamp": dotnet.format_time(dotnet.now_ticks())})
 
-    async def _ready(self, call: Call) -> Answer:
+    async def _ready(self, request: AsgiRequest) -> AsgiResponse:
         status = self._raft.status
         known = status.leader is not None
         cluster = {
@@ -85,45 +85,45 @@ class Api:
         }
         data = {
             "status": "ready" if known else "not_ready",
-            "timestamp": dotnet.written_time(dotnet.now_ticks()),
+            "timestamp": dotnet.format_time(dotnet.now_ticks()),
             "cluster": cluster,
         }
         return answers.ok(data, 200 if known else 503)
 
-    async def _metrics(self, call: Call) -> Answer:
-        return answers.metrics(self._raft.exposition(self._addresses))
+    async def _metrics(self, request: AsgiRequest) -> AsgiResponse:
+        return answers.metrics(self._raft.prometheus_text(self._addresses))
 
     # -- reads
 
-    async def _list_ns(self, call: Call) -> Answer:
+    async def _list_ns(self, request: AsgiRequest) -> AsgiResponse:
         await self._raft.read_barrier()
-        return answers.ok([_namespace(path, namespace) for path, namespace in self._store.namespaces()])
+        return answers.ok([_namespace_json(path, namespace) for path, namespace in self._store.namespaces()])
 
-    async def _get_ns(self, call: Call) -> Answer:
+    async def _get_ns(self, request: AsgiRequest) -> AsgiResponse:
         await self._raft.read_barrier()
-        path = call.params["ns"]
+        path = request.params["ns"]
         namespace = self._store.namespace(path)
-        return _no_namespace(path) if namespace is None else answers.ok(_namespace(path, namespace))
+        return _namespace_not_found(path) if namespace is None else answers.ok(_namespace_json(path, namespace))
 
-    async def _list_entries(self, call: Call) -> Listing:
+    async def _list_entries(self, request: AsgiRequest) -> StreamedList:
         await self._raft.read_barrier()
-        ns = call.params["ns"]
+        ns = request.params["ns"]
         # A list contains a blob's entry, but not its value.
         rows = self._store.entries_of(ns)
-        return Listing(_entry(ns, key, entry, "" if entry.is_blob else entry.value) for key, entry in rows)
+        return StreamedList(_entry_json(ns, key, entry, "" if entry.is_blob else entry.value) for key, entry in rows)
 
-    async def _get_entry(self, call: Call) -> Answer:
+    async def _get_entry(self, request: AsgiRequest) -> AsgiResponse:
         await self._raft.read_barrier()
-        ns, key = call.params["ns"], call.params["key"]
+        ns, key = request.params["ns"], request.params["key"]
         entry = self._store.entry(ns, key)
-        return _no_entry(ns, key) if entry is None else answers.ok(_entry(ns, key, entry, entry.value))
+        return _entry_not_found(ns, key) if entry is None else answers.ok(_entry_json(ns, key, entry, entry.value))
 
-    async def _all_entries(self, call: Call) -> Listing:
+    async def _all_entries(self, request: AsgiRequest) -> StreamedList:
         await self._raft.read_barrier()
-        return Listing(_row(ns, key, entry) for ns, key, entry in self._store.entries())
+        return StreamedList(_all_entries_row_json(ns, key, entry) for ns, key, entry in self._store.entries())
 
-    async def _audit(self, call: Call) -> Answer:
-        limit = parse_qs(call.query, keep_blank_values=True).get("limit", ["50"])[0]
+    async def _audit(self, request: AsgiRequest) -> AsgiResponse:
+        limit = parse_qs(request.query, keep_blank_values=True).get("limit", ["50"])[0]
         try:
             int(limit)
         except ValueError:
@@ -132,53 +132,55 @@ class Api:
 
     # -- writes
 
-    async def _put_ns(self, call: Call) -> Answer:
-        fields = await self._fields(call, body.NAMESPACE)
-        if isinstance(fields, Answer):
+    async def _put_ns(self, request: AsgiRequest) -> AsgiResponse:
+        fields = await self._parse_body(request, body.NAMESPACE)
+        if isinstance(fields, AsgiResponse):
             return fields
-        path, ticks = call.params["ns"], dotnet.now_ticks()
-        made = Namespace(fields["description"], fields["owner"] or call.user, dotnet.written_time(ticks))
+        path, ticks = request.params["ns"], dotnet.now_ticks()
+        made = StoredNamespace(fields["description"], fields["owner"] or request.user, dotnet.format_time(ticks))
         refused = await self._write(
-            call,
+            request,
             NAMESPACE_NOT_REPLICATED,
             None,
-            ("put_namespace", path, made.description, made.owner, dotnet.stored_time(ticks)),
+            ("put_namespace", path, made.description, made.owner, dotnet.format_time_ms(ticks)),
         )
-        return refused or answers.ok(_namespace(path, made))
+        return refused or answers.ok(_namespace_json(path, made))
 
-    async def _delete_ns(self, call: Call) -> Answer:
-        path = call.params["ns"]
+    async def _delete_ns(self, request: AsgiRequest) -> AsgiResponse:
+        path = request.params["ns"]
         refused = await self._write(
-            call, NAMESPACE_NOT_REPLICATED, lambda: _no_namespace(path), ("delete_namespace", path)
+            request, NAMESPACE_NOT_REPLICATED, lambda: _namespace_not_found(path), ("delete_namespace", path)
         )
         return refused or answers.no_content()
 
-    async def _put_entry(self, call: Call) -> Answer:
-        fields = await self._fields(call, body.ENTRY)
-        if isinstance(fields, Answer):
+    async def _put_entry(self, request: AsgiRequest) -> AsgiResponse:
+        fields = await self._parse_body(request, body.ENTRY)
+        if isinstance(fields, AsgiResponse):
             return fields
-        ns, key, ticks = call.params["ns"], call.params["key"], dotnet.now_ticks()
+        ns, key, ticks = request.params["ns"], request.params["key"], dotnet.now_ticks()
         value, type_ = fields["value"] or "", fields["type"] or "string"
         # The response has version 0, as Confman's does: only a later read shows the real version.
-        made = Entry(value, type_, 0, dotnet.written_time(ticks), call.user)
+        made = StoredEntry(value, type_, 0, dotnet.format_time(ticks), request.user)
         refused = await self._write(
-            call,
+            request,
             ENTRY_NOT_REPLICATED,
             None,
-            ("put_entry", ns, key, value, type_, dotnet.stored_time(ticks), call.user),
+            ("put_entry", ns, key, value, type_, dotnet.format_time_ms(ticks), request.user),
         )
-        return refused or answers.ok(_entry(ns, key, made, value))
+        return refused or answers.ok(_entry_json(ns, key, made, value))
 
-    async def _delete_entry(self, call: Call) -> Answer:
-        ns, key = call.params["ns"], call.params["key"]
-        refused = await self._write(call, ENTRY_NOT_REPLICATED, lambda: _no_entry(ns, key), ("delete_entry", ns, key))
+    async def _delete_entry(self, request: AsgiRequest) -> AsgiResponse:
+        ns, key = request.params["ns"], request.params["key"]
+        refused = await self._write(
+            request, ENTRY_NOT_REPLICATED, lambda: _entry_not_found(ns, key), ("delete_entry", ns, key)
+        )
         return refused or answers.no_content()
 
-    async def _fields(self, call: Call, shape: body.Shape) -> dict[str, str | None] | Answer:
-        content_type = call.header(b"content-type")
+    async def _parse_body(self, request: AsgiRequest, shape: body.BodySchema) -> dict[str, str | None] | AsgiResponse:
+        content_type = request.header(b"content-type")
         if content_type is None or not body.JSON_TYPE.match(content_type.decode("latin-1")):
             return answers.unsupported_media_type()
-        data = await call.body()
+        data = await request.body()
         if data is None:
             return answers.empty(413)
         try:
@@ -187,14 +189,18 @@ class Api:
             return answers.invalid(error.errors)
 
     async def _write(
-        self, call: Call, not_replicated: str, missing: Callable[[], Answer] | None, command: tuple[Any, ...]
-    ) -> Answer | None:
+        self,
+        request: AsgiRequest,
+        not_replicated: str,
+        missing: Callable[[], AsgiResponse] | None,
+        command: tuple[Any, ...],
+    ) -> AsgiResponse | None:
         """Replicate a command. Return None once it is committed, otherwise the error or redirect response."""
         status = self._raft.status
         if not status.serving:
             if status.leader is None:
                 return answers.no_leader()
-            address = dotnet.location(self._addresses[status.leader], call.path, call.query)
+            address = dotnet.redirect_location(self._addresses[status.leader], request.path, request.query)
             return answers.empty(500) if address is None else answers.redirect(address)
         result = await self._raft.write(*command)
         if result is WriteResult.UNKNOWN:
@@ -202,7 +208,7 @@ class Api:
         return missing() if result is WriteResult.MISSING and missing is not None else None
 
 
-def _namespace(path: str, namespace: Namespace) -> dict[str, Any]:
+def _namespace_json(path: str, namespace: StoredNamespace) -> dict[str, Any]:
     return {
         "path": path,
         "description": namespace.description,
@@ -211,7 +217,7 @@ def _namespace(path: str, namespace: Namespace) -> dict[str, Any]:
     }
 
 
-def _entry(ns: str, key: str, entry: Entry, value: str) -> dict[str, Any]:
+def _entry_json(ns: str, key: str, entry: StoredEntry, value: str) -> dict[str, Any]:
     return {
         "namespace": ns,
         "key": key,
@@ -223,18 +229,18 @@ def _entry(ns: str, key: str, entry: Entry, value: str) -> dict[str, Any]:
     }
 
 
-def _row(ns: str, key: str, entry: Entry) -> dict[str, Any]:
+def _all_entries_row_json(ns: str, key: str, entry: StoredEntry) -> dict[str, Any]:
     blob = entry.blob_id if entry.is_blob else None
-    row = _entry(ns, key, entry, entry.value if blob is None else f"[blob:{blob}]")
+    row = _entry_json(ns, key, entry, entry.value if blob is None else f"[blob:{blob}]")
     del row["namespace"]
     return {"ns": ns, **row, "isBlobBacked": blob is not None, "blobId": blob}
 
 
-def _no_namespace(path: str) -> Answer:
+def _namespace_not_found(path: str) -> AsgiResponse:
     return answers.problem(404, "Namespace not found", f"No namespace found with path '{path}'")
 
 
-def _no_entry(ns: str, key: str) -> Answer:
+def _entry_not_found(ns: str, key: str) -> AsgiResponse:
     detail = f"No configuration entry found with key '{key}' in namespace '{ns}'"
     return answers.problem(404, "Configuration not found", detail)
 

@@ -10,7 +10,7 @@ JSON_TYPE = re.compile(r"\s*(application/json|text/json|application/[^;\s]+\+jso
 
 _REQUEST_MISSING = {"request": ["The request field is required."]}
 _STRING = r'"(?:[^"\\]|\\.)*"'
-_LAST_NAME = re.compile(rf"[{{,]\s*({_STRING})\s*:")
+_PROPERTY_NAME = re.compile(rf"[{{,]\s*({_STRING})\s*:")
 
 Errors = dict[str, list[str]]
 
@@ -22,7 +22,7 @@ class Field(NamedTuple):
     required: bool = False
 
 
-class Shape(NamedTuple):
+class BodySchema(NamedTuple):
     """The fields that a request's body may have."""
 
     type_name: str
@@ -30,8 +30,8 @@ class Shape(NamedTuple):
     fields: tuple[Field, ...]
 
 
-ENTRY = Shape("Confman.Api.Controllers.SetConfigRequest", (Field("value", required=True), Field("type")))
-NAMESPACE = Shape("Confman.Api.Controllers.SetNamespaceRequest", (Field("description"), Field("owner")))
+ENTRY = BodySchema("Confman.Api.Controllers.SetConfigRequest", (Field("value", required=True), Field("type")))
+NAMESPACE = BodySchema("Confman.Api.Controllers.SetNamespaceRequest", (Field("description"), Field("owner")))
 
 
 class InvalidBodyError(Exception):
@@ -42,7 +42,7 @@ class InvalidBodyError(Exception):
         self.errors = errors
 
 
-def read(body: bytes, shape: Shape) -> dict[str, str | None]:
+def read(body: bytes, schema: BodySchema) -> dict[str, str | None]:
     """Return the body's fields by name, with None for an absent field. Raises InvalidBodyError."""
     if not body.strip():
         raise InvalidBodyError({"": ["A non-empty request body is required."], **_REQUEST_MISSING})
@@ -54,34 +54,36 @@ def read(body: bytes, shape: Shape) -> dict[str, str | None]:
     if data is None:
         raise InvalidBodyError({"": ["A non-empty request body is required."], **_REQUEST_MISSING})
     if not isinstance(data, dict):
-        raise InvalidBodyError({"$": [_not_convertible(body, shape.type_name, "$", data)], **_REQUEST_MISSING})
-    return _fields(body, {str(name).lower(): value for name, value in data.items()}, shape)
+        raise InvalidBodyError({"$": [_conversion_error_text(body, schema.type_name, "$", data)], **_REQUEST_MISSING})
+    return _validated_fields(body, {str(name).lower(): value for name, value in data.items()}, schema)
 
 
-def _fields(body: bytes, given: dict[str, Any], shape: Shape) -> dict[str, str | None]:
-    for field in shape.fields:
+def _validated_fields(body: bytes, given: dict[str, Any], schema: BodySchema) -> dict[str, str | None]:
+    for field in schema.fields:
         value = given.get(field.name)
         if value is not None and not isinstance(value, str):
             path = f"$.{field.name}"
-            raise InvalidBodyError({path: [_not_convertible(body, "System.String", path, value)], **_REQUEST_MISSING})
-    for field in shape.fields:
+            raise InvalidBodyError(
+                {path: [_conversion_error_text(body, "System.String", path, value)], **_REQUEST_MISSING}
+            )
+    for field in schema.fields:
         if field.required and field.name not in given:
-            text = f"JSON deserialization for type '{shape.type_name}' was missing required properties including: "
+            text = f"JSON deserialization for type '{schema.type_name}' was missing required properties including: "
             raise InvalidBodyError({"$": [f"{text}'{field.name}'."], **_REQUEST_MISSING})
-    for field in shape.fields:
+    for field in schema.fields:
         if field.required and given[field.name] is None:
             name = field.name.capitalize()
             raise InvalidBodyError({name: [f"The {name} field is required."]})
-    return {field.name: given.get(field.name) for field in shape.fields}
+    return {field.name: given.get(field.name) for field in schema.fields}
 
 
-def _position(body: bytes, offset: int) -> str:
+def _position_text(body: bytes, offset: int) -> str:
     line = body.count(b"\n", 0, offset)
     start = body.rfind(b"\n", 0, offset) + 1
     return f"LineNumber: {line} | BytePositionInLine: {offset - start}."
 
 
-def _not_convertible(body: bytes, type_name: str, path: str, value: Any) -> str:
+def _conversion_error_text(body: bytes, type_name: str, path: str, value: Any) -> str:
     """Return ASP.NET's error for a value of the wrong type. The reported position is after a whole number or literal,
     or after the opening bracket of a list or object."""
     offset = len(body) - len(body.lstrip())
@@ -91,13 +93,13 @@ def _not_convertible(body: bytes, type_name: str, path: str, value: Any) -> str:
         offset = found.end() if found else offset
     token = re.compile(rb"[\[{]|[^\s,\]}]+").match(body, offset)
     end = token.end() if token else len(body)
-    return f"The JSON value could not be converted to {type_name}. Path: {path} | {_position(body, end)}"
+    return f"The JSON value could not be converted to {type_name}. Path: {path} | {_position_text(body, end)}"
 
 
 def _syntax_error(body: bytes, error: Exception) -> tuple[str, str]:
     text = body.decode("utf-8", "replace")
     at = error.pos if isinstance(error, json.JSONDecodeError) else 0
-    names = _LAST_NAME.findall(text[:at])
+    names = _PROPERTY_NAME.findall(text[:at])
     path = f"$.{json.loads(names[-1])}" if names and text[at - 1 : at] not in ("}", "]") else "$"
     offset = len(text[:at].encode())
     if at >= len(text.rstrip()):
@@ -108,4 +110,4 @@ def _syntax_error(body: bytes, error: Exception) -> tuple[str, str]:
         offset = len(body)
     else:
         what = f"'{text[at]}' is an invalid start of a value."
-    return path, f"{what} Path: {path} | {_position(body, offset)}"
+    return path, f"{what} Path: {path} | {_position_text(body, offset)}"

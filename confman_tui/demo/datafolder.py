@@ -20,10 +20,10 @@ from confman_tui.demo import disk, upgrade
 from confman_tui.demo.disk import DamagedError
 
 _PREFIX = "confman-demo-"
-_STALE = re.compile(rf"{_PREFIX}(\d+)-")
-_LAYOUT = "cluster.json"
+_OWNER_PID = re.compile(rf"{_PREFIX}(\d+)-")
+_LAYOUT_FILE = "cluster.json"
 _FORMAT = 2
-_LAYOUT_BYTES = 64 * 1024
+_MAX_LAYOUT_BYTES = 64 * 1024
 
 
 class _Layout(msgspec.Struct):
@@ -51,7 +51,7 @@ class DataFolder:
 
         Also removes abandoned folders. Raises UsageError.
         """
-        sweep()
+        remove_abandoned_folders()
         try:
             path = Path(tempfile.mkdtemp(prefix=f"{_PREFIX}{os.getpid()}-"))
             folder = cls._open(path, nodes, system, temporary=True)
@@ -64,7 +64,7 @@ class DataFolder:
         return folder
 
     @classmethod
-    def kept(cls, path: Path, nodes: int, system: str = "confman") -> DataFolder:
+    def persistent(cls, path: Path, nodes: int, system: str = "confman") -> DataFolder:
         """Open a folder named by the user, creating it if missing. Raises UsageError."""
         try:
             path.mkdir(parents=True, exist_ok=True)
@@ -101,7 +101,7 @@ class DataFolder:
         return folder
 
     @property
-    def kept_open(self) -> tuple[int, ...]:
+    def inherited_fds(self) -> tuple[int, ...]:
         """Descriptors for the nodes to inherit, so that the folder is not removed while a node runs."""
         return (self._lock,) if self._temporary else ()
 
@@ -118,7 +118,7 @@ class DataFolder:
 
 def _check_no_other_files(path: Path) -> None:
     others = sorted(entry.name for entry in path.iterdir() if entry.name != "lock")
-    if others and _LAYOUT not in others:
+    if others and _LAYOUT_FILE not in others:
         raise UsageError(
             f"--demo-data {path} holds other files ({others[0]}) and no demo cluster; name an empty or new folder."
         )
@@ -126,18 +126,18 @@ def _check_no_other_files(path: Path) -> None:
 
 def _open_lock(path: Path) -> int:
     try:
-        return disk.open_plain(path / "lock", os.O_RDWR | os.O_CREAT)
+        return disk.open_regular_file(path / "lock", os.O_RDWR | os.O_CREAT)
     except DamagedError as error:
         raise UsageError(f"--demo-data {path} can't be used: {error}; name another folder.") from None
 
 
 def _check_layout(path: Path, nodes: Sequence[Path], system: str) -> None:
-    layout = path / _LAYOUT
+    layout = path / _LAYOUT_FILE
     if not layout.exists() and not layout.is_symlink():
         _write_layout(layout, _Layout(_FORMAT, len(nodes), system))
         return
     try:
-        found = msgspec.json.decode(disk.read_plain(layout, _LAYOUT_BYTES), type=_Layout)
+        found = msgspec.json.decode(disk.read_regular_file(layout, _MAX_LAYOUT_BYTES), type=_Layout)
     except (msgspec.DecodeError, RecursionError, UnicodeDecodeError, DamagedError) as error:
         raise UsageError(f"--demo-data {path} has an unreadable cluster.json ({error}); name another folder.") from None
     if found.format > _FORMAT:
@@ -177,7 +177,7 @@ def _write_layout(layout: Path, content: _Layout, *, fsync: bool = False) -> Non
 def _upgrade(path: Path, nodes: Sequence[Path]) -> None:
     try:
         upgrade.prepare(nodes)
-        _write_layout(path / _LAYOUT, _Layout(_FORMAT, len(nodes)), fsync=True)
+        _write_layout(path / _LAYOUT_FILE, _Layout(_FORMAT, len(nodes)), fsync=True)
     except DamagedError as error:
         raise UsageError(
             f"--demo-data {path} was made by an earlier version, and can't be upgraded: {error}. Nothing was changed; "
@@ -190,10 +190,10 @@ def _upgrade(path: Path, nodes: Sequence[Path]) -> None:
         ) from None
 
 
-def sweep() -> None:
+def remove_abandoned_folders() -> None:
     """Remove the temporary folders of programs that were killed together with their remover process."""
     for path in Path(tempfile.gettempdir()).glob(f"{_PREFIX}*"):
-        owner = _STALE.match(path.name)
+        owner = _OWNER_PID.match(path.name)
         if owner is not None and not exists(int(owner[1])):
             with contextlib.suppress(OSError):
                 remove_unused(path)

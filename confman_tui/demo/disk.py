@@ -10,7 +10,7 @@ import os
 import stat
 from pathlib import Path
 
-_PLAIN = os.O_NOFOLLOW | os.O_CLOEXEC | os.O_NONBLOCK
+_SAFE_OPEN_FLAGS = os.O_NOFOLLOW | os.O_CLOEXEC | os.O_NONBLOCK
 """Don't follow links, don't pass the file to child processes, and don't wait for the other end of a pipe."""
 
 
@@ -25,13 +25,13 @@ class DamagedError(Exception):
         self.at = at
 
 
-def open_plain(path: Path, flags: int) -> int:
+def open_regular_file(path: Path, flags: int) -> int:
     """Open a file; with O_CREAT, create it for this user only if it is missing.
 
     Raises DamagedError if it is a link or not a regular file, and OSError as `os.open` does.
     """
     try:
-        fd = os.open(path, flags | _PLAIN, 0o600)
+        fd = os.open(path, flags | _SAFE_OPEN_FLAGS, 0o600)
     except OSError:
         if path.is_symlink():
             raise DamagedError(path, "it is a link to another file") from None
@@ -42,9 +42,9 @@ def open_plain(path: Path, flags: int) -> int:
     return fd
 
 
-def read_plain(path: Path, limit: int | None = None) -> bytes:
+def read_regular_file(path: Path, limit: int | None = None) -> bytes:
     """Return the file's content, at most ``limit`` bytes. Raises like `open_regular_file`."""
-    with os.fdopen(open_plain(path, os.O_RDONLY), "rb") as file:
+    with os.fdopen(open_regular_file(path, os.O_RDONLY), "rb") as file:
         return file.read() if limit is None else file.read(limit)
 
 

@@ -10,7 +10,7 @@ from urllib.parse import unquote_to_bytes
 
 _ESCAPED_SLASH = re.compile(r"%(?=2[fF])")
 _ESCAPE = re.compile(r"%([0-9a-fA-F]{2})")
-_KEPT_ESCAPED = re.compile(r"%(?!2[fF])|[?#\[\]\\\x00-\x1f\x7f-\x9f]")
+_STAYS_ESCAPED = re.compile(r"%(?!2[fF])|[?#\[\]\\\x00-\x1f\x7f-\x9f]")
 _RESERVED = frozenset(b";/?:@&=+$,#[]!'()*%\\")
 """Characters that .NET leaves escaped in a readable address (Uri.ToString)."""
 
@@ -25,15 +25,15 @@ def now_ticks() -> int:
     return time.time_ns() // 100
 
 
-def written_time(ticks: int) -> str:
+def format_time(ticks: int) -> str:
     """Format a time for write and health responses: up to 7 decimals, without trailing zeros."""
     seconds, rest = divmod(ticks, 10_000_000)
     return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%S}{_fraction(rest)}+00:00"
 
 
-def stored_time(ticks: int) -> str:
+def format_time_ms(ticks: int) -> str:
     """Format a time as reads return it, truncated to milliseconds."""
-    return written_time(ticks - ticks % 10_000)
+    return format_time(ticks - ticks % 10_000)
 
 
 def trace_id() -> str:
@@ -49,12 +49,12 @@ def decoded_path(raw_path: str) -> str:
     return unquote_to_bytes(_ESCAPED_SLASH.sub("%25", raw_path)).decode("utf-8", "replace")
 
 
-def location(base: str, path: str, query: str) -> str | None:
+def redirect_location(base: str, path: str, query: str) -> str | None:
     """Return a redirect's address, with raw spaces and quotes; `path` is decoded, `query` is as received.
 
     Returns None if the address can't be sent in a header, where Confman responds with 500.
     """
-    address = base + _KEPT_ESCAPED.sub(lambda match: f"%{ord(match[0]):02X}", path)
+    address = base + _STAYS_ESCAPED.sub(lambda match: f"%{ord(match[0]):02X}", path)
     if query:
         address += "?" + _unescaped(query)
     return address if address.isascii() else None

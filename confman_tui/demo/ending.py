@@ -13,30 +13,30 @@ from confman_tui.demo import disk
 from confman_tui.demo.disk import DamagedError
 from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_DISK
 
-LOG = "node.log"
+LOG_FILE = "node.log"
 _PREFIX = re.compile(r"^[\d-]+ [\d:,.]+ [A-Z]+ (\| )?[\w./]+: ")
 """The time, level and logger at the start of a log line."""
-_TRACE = ("\t", "goroutine ", "go.", "github.com/", "created by ", "panic: ", "main.", "runtime.")
+_TRACEBACK_PREFIXES = ("\t", "goroutine ", "go.", "github.com/", "created by ", "panic: ", "main.", "runtime.")
 """Each non-empty line of the traceback after etcd's last message starts with one of these."""
-_END_BYTES = 64 * 1024
+_LOG_TAIL_BYTES = 64 * 1024
 
 
-def why_ended(folder: Path, code: int) -> str:
+def exit_reason(folder: Path, code: int) -> str:
     """Return the signal that killed the node, or the last line of its log with its exit code."""
     if code < 0:
         return f"killed by {signal.Signals(-code).name}"
     try:
-        with os.fdopen(disk.open_plain(folder / LOG, os.O_RDONLY), "rb") as file:
-            file.seek(max(0, os.fstat(file.fileno()).st_size - _END_BYTES))
+        with os.fdopen(disk.open_regular_file(folder / LOG_FILE, os.O_RDONLY), "rb") as file:
+            file.seek(max(0, os.fstat(file.fileno()).st_size - _LOG_TAIL_BYTES))
             lines = file.read().decode(errors="replace").strip().splitlines()
     except (OSError, DamagedError):
         lines = []
-    while lines and (not lines[-1] or lines[-1].startswith(_TRACE)):
+    while lines and (not lines[-1] or lines[-1].startswith(_TRACEBACK_PREFIXES)):
         lines.pop()
-    return f"{_words(lines[-1]) if lines else 'it left no message'} (exit code {code})"
+    return f"{_log_message(lines[-1]) if lines else 'it left no message'} (exit code {code})"
 
 
-def _words(line: str) -> str:
+def _log_message(line: str) -> str:
     """Return a log line without its time, level and logger. etcd's lines are JSON."""
     with contextlib.suppress(ValueError, KeyError, TypeError):
         logged = json.loads(line)
@@ -44,13 +44,13 @@ def _words(line: str) -> str:
     return _PREFIX.sub("", line)
 
 
-def word_for(code: int) -> str:
+def short_exit_reason(code: int) -> str:
     if code < 0:
         return f"killed by {signal.Signals(-code).name}"
     return {EXIT_DAMAGED: "data damaged", EXIT_DISK: "disk failed"}.get(code, f"ended, code {code}")
 
 
-def way_on(folder: Path, code: int) -> str:
+def recovery_advice(folder: Path, code: int) -> str:
     back = "(r in the TUI, or the next start)"
     if code == EXIT_DAMAGED:
         return (
@@ -59,4 +59,4 @@ def way_on(folder: Path, code: int) -> str:
         )
     if code == EXIT_DISK:
         return f"check the disk, then bring the node back {back}"
-    return f"bring it back {back}; its log is {folder / LOG}"
+    return f"bring it back {back}; its log is {folder / LOG_FILE}"

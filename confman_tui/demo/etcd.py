@@ -11,19 +11,19 @@ from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.errors import UsageError
 from confman_tui.demo.datafolder import DataFolder
 from confman_tui.demo.etcd_links import EtcdLinks
-from confman_tui.demo.processes import Node, Processes
+from confman_tui.demo.processes import NodeProcess, ProcessCluster
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.systems import ETCD
 
-LONGEST_TIMEOUT_MS = 50_000
+MAX_ELECTION_TIMEOUT_MS = 50_000
 """etcd refuses a longer election timeout."""
-HEARTBEATS = 10
+HEARTBEATS_PER_ELECTION_TIMEOUT = 10
 """etcd's default ratio."""
-KEPT_HISTORY = "1m"
+COMPACTION_RETENTION = "1m"
 """By default etcd keeps all revisions, which under load would use up its quota within minutes."""
 
 
-class EtcdCluster(Processes):
+class EtcdCluster(ProcessCluster):
     """A `DemoControl` for etcd processes. Faults that drop single messages are refused: the relay sees only bytes.
 
     The arguments are those of `DemoCluster`, with these differences. Only the first election timeout is used; etcd
@@ -48,8 +48,8 @@ class EtcdCluster(Processes):
         relay: bool = False,
     ) -> None:
         super().__init__(nodes, ports, election_timeout_ms, data_dir)
-        if election_timeout_ms[0] > LONGEST_TIMEOUT_MS:
-            raise UsageError(f"--demo-election-timeout: etcd's is {LONGEST_TIMEOUT_MS} ms at most.")
+        if election_timeout_ms[0] > MAX_ELECTION_TIMEOUT_MS:
+            raise UsageError(f"--demo-election-timeout: etcd's is {MAX_ELECTION_TIMEOUT_MS} ms at most.")
         found = shutil.which("etcd" if program is None else program.absolute())
         if found is None:
             raise UsageError(
@@ -59,13 +59,13 @@ class EtcdCluster(Processes):
                 "etcd; conda: conda install -c conda-forge etcd), or name its file with --etcd FILE."
             )
         self._program = str(Path(found).absolute())
-        self._heartbeat_ms = heartbeat_ms or election_timeout_ms[0] // HEARTBEATS
+        self._heartbeat_ms = heartbeat_ms or election_timeout_ms[0] // HEARTBEATS_PER_ELECTION_TIMEOUT
         self._rtt_ms = rtt_ms
         self._relayed = nodes > 1 and (relay or rtt_ms > 0)
         self._links: EtcdLinks | None = None
         self._relay_end_reported = False
 
-    def _launch(self, node: Node, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
+    def _launch(self, node: NodeProcess, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
         try:
             if self._links is None:
                 self._links = EtcdLinks(folder.path, [path.name for path in folder.nodes], self._rtt_ms / 1000)
@@ -75,16 +75,16 @@ class EtcdCluster(Processes):
         except FaultRefusedError as error:
             raise UsageError(f"{node.name} can't be started: {error}.") from None
         self._links.connect(node.name)
-        arguments = (f"--{name}={value}" for name, value in self._options(node).items())
+        arguments = (f"--{name}={value}" for name, value in self._etcd_flags(node).items())
         return start(
             "confman_tui.demo.etcd_node",
             *(str(node.folder), self._program, *arguments),
             output=log,
             own_session=True,
-            inherit=folder.kept_open,
+            inherit=folder.inherited_fds,
         )
 
-    def _options(self, node: Node) -> dict[str, object]:
+    def _etcd_flags(self, node: NodeProcess) -> dict[str, object]:
         peers = {each.name: f"unix://{each.name}:0" for each in self._nodes.values()}
         return {
             "name": node.name,
@@ -96,7 +96,7 @@ class EtcdCluster(Processes):
             "initial-cluster": ",".join(f"{name}={url}" for name, url in peers.items()),
             "election-timeout": self._election_timeout_ms[0],
             "heartbeat-interval": self._heartbeat_ms,
-            "auto-compaction-retention": KEPT_HISTORY,
+            "auto-compaction-retention": COMPACTION_RETENTION,
         }
 
     def stop(self, timeout_s: float = 0.0) -> None:
@@ -116,7 +116,7 @@ class EtcdCluster(Processes):
         if relay is None or relay.poll() is None or self._relay_end_reported:
             return super().take_ended()
         self._relay_end_reported = True
-        why = f"is cut off because the demo cluster's relay has ended ({relay.how_it_ended()}); start the program again"
+        why = f"is cut off because the demo cluster's relay has ended ({relay.exit_text()}); start the program again"
         return tuple(EndedNode(url, "relay ended", f"{url} {why}") for url in self.urls)
 
     # -- faults of Raft links (NodeControl)
@@ -124,19 +124,19 @@ class EtcdCluster(Processes):
     def isolate(self, node: str) -> None:
         """Hold back all bytes between the node and its peers; the node still serves clients."""
         with self._lock:
-            self._links_of(node).cut(self._find(node).name, (other.name for other in self._nodes.values()))
+            self._links_for_fault(node).cut(self._find(node).name, (other.name for other in self._nodes.values()))
             self._find(node).isolated = True
 
     def partition(self, node: str, peer: str) -> None:
         """Hold back all bytes between the two nodes."""
         with self._lock:
-            self._links_of(node).cut(self._find(node).name, [self._find(peer).name])
+            self._links_for_fault(node).cut(self._find(node).name, [self._find(peer).name])
             self._find(node).impaired = True
 
     def slow(self, node: str, seconds: float) -> None:
         """Delay all bytes from the node to the others."""
         with self._lock:
-            self._links_of(node).slow(self._find(node).name, seconds)
+            self._links_for_fault(node).slow(self._find(node).name, seconds)
             self._find(node).impaired = True
 
     def heal(self, node: str) -> None:
@@ -153,9 +153,9 @@ class EtcdCluster(Processes):
 
     deafen = lose = mute
 
-    def _links_of(self, node: str) -> EtcdLinks:
+    def _links_for_fault(self, node: str) -> EtcdLinks:
         if len(self._ports) == 1:
             raise FaultRefusedError(f"{node} is the only node: there is nothing to isolate it from.")
-        self._running(node)
+        self._running_process(node)
         assert self._links is not None
         return self._links

@@ -18,7 +18,7 @@ from confman_tui.demo.relay import Network, socket_name
 from confman_tui.faults.control import FaultRefusedError
 
 _RELAY_FOLDER = "relay"
-_RESPONDS_WITHIN_S = 20.0
+_RELAY_TIMEOUT_S = 20.0
 
 
 class EtcdLinks:
@@ -38,7 +38,7 @@ class EtcdLinks:
         shutil.rmtree(sockets, ignore_errors=True)
         sockets.mkdir(mode=0o700)
         self.relay = start("confman_tui.demo.relay", str(sockets), own_session=True)
-        self._apply()
+        self._update_relay()
 
     def connect(self, member: str) -> None:
         """Create the symbolic links to the peers' sockets in a member's folder. Raises OSError."""
@@ -51,17 +51,17 @@ class EtcdLinks:
 
     def cut(self, member: str, peers: Iterable[str]) -> None:
         self._cut.update((member, peer) for peer in peers)
-        self._apply()
+        self._update_relay()
 
     def slow(self, member: str, seconds: float) -> None:
         self._slowed[member] = seconds
-        self._apply()
+        self._update_relay()
 
     def heal(self, member: str) -> None:
         self._slowed.pop(member, None)
         self._cut = {pair for pair in self._cut if pair[0] != member}
         if self.relay is not None:
-            self._apply()
+            self._update_relay()
 
     def close(self) -> None:
         """End the relay, and remove all sockets."""
@@ -72,12 +72,12 @@ class EtcdLinks:
             with contextlib.suppress(OSError):
                 link.unlink()
 
-    def _apply(self) -> None:
+    def _update_relay(self) -> None:
         if self.relay is None or self.relay.stdout is None:
             raise FaultRefusedError("this demo cluster was started without the relay that link faults on etcd need")
         delays = {member: self._one_way_s + self._slowed.get(member, 0.0) for member in self._members}
         try:
             self.relay.send(Network(delays, frozenset(self._cut)))
-            receive(self.relay.stdout.fileno(), bool, _RESPONDS_WITHIN_S)
+            receive(self.relay.stdout.fileno(), bool, _RELAY_TIMEOUT_S)
         except (OSError, EOFError):
-            raise FaultRefusedError(f"the demo cluster's relay has failed: {self.relay.how_it_ended()}") from None
+            raise FaultRefusedError(f"the demo cluster's relay has failed: {self.relay.exit_text()}") from None

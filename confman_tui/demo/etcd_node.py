@@ -9,7 +9,7 @@ import os
 
 from confman_tui.core.child_process.inside import end_with_program
 
-_NEEDED = "ETCD_UNSUPPORTED_ARCH"
+_ARCH_VARIABLE = "ETCD_UNSUPPORTED_ARCH"
 """Without this variable, etcd refuses to start on some machines."""
 
 
@@ -17,8 +17,10 @@ def main() -> None:
     folder, program, *arguments = end_with_program()
     os.chdir(folder)
     # Variables are meant for another etcd, and some keep it from starting with these arguments.
-    kept = {name: value for name, value in os.environ.items() if not name.startswith("ETCD_") or name == _NEEDED}
-    os.execve(program, [program, *arguments], kept)
+    environment = {
+        name: value for name, value in os.environ.items() if not name.startswith("ETCD_") or name == _ARCH_VARIABLE
+    }
+    os.execve(program, [program, *arguments], environment)
 
 
 if __name__ == "__main__":

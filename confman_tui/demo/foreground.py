@@ -8,19 +8,19 @@ from collections.abc import Callable
 
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, ClusterError
-from confman_tui.demo.processes import Processes
+from confman_tui.demo.processes import ProcessCluster
 from confman_tui.systems import CONFMAN
 
-READY_S = 15.0
+READY_TIMEOUT_S = 15.0
 """After this long without a leader a message is printed; the cluster keeps trying."""
-LOOK_EVERY_S = 1.0
+EXIT_POLL_INTERVAL_S = 1.0
 
 
-class _Ended(Exception):
+class _SignalReceived(Exception):
     """Leaves the foreground loop after SIGINT, SIGTERM or SIGHUP."""
 
 
-def run_foreground(cluster: Processes, say: Callable[[str], None], timing: str = "") -> int:
+def run_foreground(cluster: ProcessCluster, say: Callable[[str], None], timing: str = "") -> int:
     """Run the cluster until SIGINT, SIGTERM or SIGHUP, and return the exit code. Main thread only.
 
     A second signal kills the nodes and exits at once. Nodes that die are not restarted. `say` prints lines for the
@@ -31,23 +31,23 @@ def run_foreground(cluster: Processes, say: Callable[[str], None], timing: str =
 
     def end(name: str) -> None:
         if not ended:
-            raise _Ended
+            raise _SignalReceived
 
     def end_at_once(name: str) -> None:
         cluster.stop(0.0)
         os._exit(EXIT_INTERRUPTED)
 
-    with signals.handled(end, end_at_once):
+    with signals.handle_exit_signals(end, end_at_once):
         started = False
         try:
             cluster.start()
             started = True
-            _introduce(cluster, say, timing)
+            _wait_and_print_banner(cluster, say, timing)
             while True:
                 for ended_node in cluster.take_ended():
-                    say(ended_node.sentence)
-                time.sleep(LOOK_EVERY_S)
-        except _Ended:
+                    say(ended_node.explanation)
+                time.sleep(EXIT_POLL_INTERVAL_S)
+        except _SignalReceived:
             return EXIT_OK
         finally:
             ended = True
@@ -56,12 +56,12 @@ def run_foreground(cluster: Processes, say: Callable[[str], None], timing: str =
             cluster.stop()
 
 
-def _introduce(cluster: Processes, say: Callable[[str], None], timing: str) -> None:
-    if not cluster.wait_ready(READY_S):
+def _wait_and_print_banner(cluster: ProcessCluster, say: Callable[[str], None], timing: str) -> None:
+    if not cluster.wait_ready(READY_TIMEOUT_S):
         missing = [url for url in cluster.urls if not cluster.alive(url)]
         if missing:
             raise ClusterError(f"The demo cluster failed to start: {', '.join(missing)} has ended.")
-        say(f"No leader yet after {READY_S:g} s; the nodes keep trying.")
+        say(f"No leader yet after {READY_TIMEOUT_S:g} s; the nodes keep trying.")
     say("The demo cluster is running:")
     pids = cluster.pids
     for url in cluster.urls:

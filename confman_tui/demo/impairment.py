@@ -14,7 +14,7 @@ from collections.abc import Callable
 from confman_tui.demo.log_matching import Message
 from confman_tui.demo.node_contract import Impair
 
-MOST_LATE = 10_000
+MAX_DELAYED_MESSAGES = 10_000
 """Beyond this, messages with log entries are dropped; the follower requests the entries again."""
 
 Send = Callable[[Message], None]
@@ -30,60 +30,60 @@ class Impairment:
         self._deaf = False
         self._delay_s = 0.0
         self._loss = 0.0
-        self._late: deque[tuple[float, Send, Message]] = deque()
+        self._delayed: deque[tuple[float, Send, Message]] = deque()
         """Due time, send function and message, in order."""
         self._timer: asyncio.TimerHandle | None = None
 
-    def add(self, worse: Impair) -> None:
+    def add(self, command: Impair) -> None:
         """Apply the impairments that the command sets; the others stay."""
-        self._mute = self._mute or worse.mute
-        self._deaf = self._deaf or worse.deaf
-        self._delay_s = worse.delay_s or self._delay_s
-        self._loss = worse.loss or self._loss
+        self._mute = self._mute or command.mute
+        self._deaf = self._deaf or command.deaf
+        self._delay_s = command.delay_s or self._delay_s
+        self._loss = command.loss or self._loss
 
     def heal(self) -> None:
         """End all impairments, and send the delayed messages in order, as soon as the base delay allows."""
         self._mute = self._deaf = False
-        self._late = deque((due - self._delay_s, send, message) for due, send, message in self._late)
+        self._delayed = deque((due - self._delay_s, send, message) for due, send, message in self._delayed)
         self._delay_s = self._loss = 0.0
-        if self._late:
+        if self._delayed:
             self._send_due()
 
     def close(self) -> None:
-        self._late.clear()
+        self._delayed.clear()
         self._flush(float("inf"))
 
     @property
     def full(self) -> bool:
         """Whether entries should be dropped because too many messages are delayed."""
-        return len(self._late) >= MOST_LATE
+        return len(self._delayed) >= MAX_DELAYED_MESSAGES
 
     def send(self, send: Send, message: Message) -> None:
         """Send a message after the delay, or drop it."""
         if self._mute:
             return
-        if not (self._one_way_s or self._delay_s or self._late):
+        if not (self._one_way_s or self._delay_s or self._delayed):
             send(message)
             return
         loop = asyncio.get_running_loop()
         # never before an earlier message: links keep the order
-        due = max(loop.time() + self._one_way_s + self._delay_s, self._late[-1][0] if self._late else 0.0)
-        self._late.append((due, send, message))
+        due = max(loop.time() + self._one_way_s + self._delay_s, self._delayed[-1][0] if self._delayed else 0.0)
+        self._delayed.append((due, send, message))
         if self._timer is None:
             self._timer = loop.call_at(due, self._send_due)
 
     def _send_due(self) -> None:
         loop = asyncio.get_running_loop()
         self._flush(loop.time() + 0.0005)  # timers have a resolution of milliseconds
-        if self._late:
-            self._timer = loop.call_at(self._late[0][0], self._send_due)
+        if self._delayed:
+            self._timer = loop.call_at(self._delayed[0][0], self._send_due)
 
     def _flush(self, until: float) -> None:
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
-        while self._late and self._late[0][0] <= until:
-            _, send, message = self._late.popleft()
+        while self._delayed and self._delayed[0][0] <= until:
+            _, send, message = self._delayed.popleft()
             send(message)
 
     def loses_incoming(self, message: Message) -> bool:

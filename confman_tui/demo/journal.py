@@ -21,13 +21,13 @@ from typing import overload
 from pysyncobj.journal import Journal
 
 from confman_tui.demo import disk, journal_file, meta
-from confman_tui.demo.journal_file import HEAD_BYTES, Mark, record
+from confman_tui.demo.journal_file import HEAD_BYTES, EndMark, encode_record
 from confman_tui.demo.journal_file import RaftEntry as RaftEntry
 
 log = logging.getLogger(__name__)
 
 JOURNAL, META = "journal", "meta.json"
-_PART_BYTES = 1024 * 1024
+_COPY_CHUNK_BYTES = 1024 * 1024
 
 
 class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
@@ -41,31 +41,31 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         self._path = folder / JOURNAL
         self._meta_path = folder / META
         self._fsync = fsync
-        self.on_largest: Callable[[int], None] = lambda _bytes: None
+        self.on_largest_command: Callable[[int], None] = lambda _bytes: None
         """Called with the size of a command that is the largest so far, before the command can be sent."""
         self.on_synced: Callable[[float], None] = lambda _seconds: None
         """Called with the seconds that an fsync took."""
-        self.on_shortened: Callable[[int], None] = lambda _bytes: None
+        self.on_compacted: Callable[[int], None] = lambda _bytes: None
         """Called with the bytes that a log compaction removed from the file."""
         self._meta = meta.load(self._meta_path)
         self._meta_saved = True
         if not self._path.exists() and not self._path.is_symlink():
-            self._make()
-        self._fd = disk.open_plain(self._path, os.O_RDWR | os.O_APPEND)
-        contents = journal_file.read(disk.read_plain(self._path), self._path)
+            self._create_file()
+        self._fd = disk.open_regular_file(self._path, os.O_RDWR | os.O_APPEND)
+        contents = journal_file.read(disk.read_regular_file(self._path), self._path)
         self._entries = contents.entries
         self._ends = contents.ends
         """The byte offset at which each entry's record ends."""
         self._largest = max((len(command) for command, _, _ in self._entries), default=0)
-        if contents.cut:
-            log.warning("%s: cut off %s", self._path.absolute(), contents.cut)
+        if contents.torn_tail:
+            log.warning("%s: cut off %s", self._path.absolute(), contents.torn_tail)
             os.ftruncate(self._fd, self.size)
-        self._mark = Mark(self._path, self._fd)
+        self._mark = EndMark(self._path, self._fd)
         self._unsynced = fsync
         self.sync()
         self._mark.set(self.size)
 
-    def _make(self) -> None:
+    def _create_file(self) -> None:
         """Create an empty journal atomically."""
         fresh = self._path.with_suffix(".new")
         fd = disk.create(fresh)
@@ -86,7 +86,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
 
     def add(self, command: bytes, idx: int, term: int) -> None:
         entry = (command, idx, term)
-        data = record(entry)
+        data = encode_record(entry)
         disk.write_all(self._fd, data)
         end = (self._ends[-1] if self._ends else HEAD_BYTES) + len(data)
         self._ends.append(end)
@@ -117,15 +117,15 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         return self._ends[-1] if self._ends else HEAD_BYTES
 
     @property
-    def largest(self) -> int:
+    def largest_command_bytes(self) -> int:
         return self._largest
 
     def _note_largest(self, size: int) -> None:
         self._largest = size
-        self.on_largest(size)
+        self.on_largest_command(size)
 
     def clear(self) -> None:
-        self._cut_to(HEAD_BYTES, 1)
+        self._truncate(HEAD_BYTES, 1)
         self._entries.clear()
         self._ends.clear()
 
@@ -133,11 +133,11 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         if entryFrom >= len(self._entries):
             return
         first = self._entries[0][1]
-        self._cut_to(self._ends[entryFrom - 1] if entryFrom else HEAD_BYTES, max(1, first + entryFrom - 1))
+        self._truncate(self._ends[entryFrom - 1] if entryFrom else HEAD_BYTES, max(1, first + entryFrom - 1))
         del self._entries[entryFrom:]
         del self._ends[entryFrom:]
 
-    def _cut_to(self, end: int, last_index: int) -> None:
+    def _truncate(self, end: int, last_index: int) -> None:
         """Truncate the file, after lowering the end mark and commit index: a file shorter than those is damaged."""
         if self._meta.commit > last_index:
             self._meta.commit = last_index
@@ -153,19 +153,19 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         """Drop the entries before this position: a snapshot contains their effects."""
         if entryTo <= 0:
             return
-        kept = self._entries[entryTo:]
+        remaining = self._entries[entryTo:]
         fresh = self._path.with_suffix(".new")
         fd = disk.create(fresh, os.O_APPEND)
         disk.write_all(fd, journal_file.new_head())
         ends, part, size = [], bytearray(), HEAD_BYTES
-        for entry in kept:
-            part += record(entry)
+        for entry in remaining:
+            part += encode_record(entry)
             ends.append(size + len(part))
-            if len(part) >= _PART_BYTES:
+            if len(part) >= _COPY_CHUNK_BYTES:
                 disk.write_all(fd, part)
                 size, part = size + len(part), bytearray()
         disk.write_all(fd, part)
-        mark = Mark(fresh, fd)
+        mark = EndMark(fresh, fd)
         if self._fsync:
             disk.sync_file(fd)
         mark.set(ends[-1] if ends else HEAD_BYTES)
@@ -173,9 +173,9 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         self._close_file()
         before = self.size
         self._fd, self._mark, self._unsynced = fd, mark, False
-        self._entries, self._ends = kept, ends
-        self._note_largest(max((len(command) for command, _, _ in kept), default=0))
-        self.on_shortened(before - self.size)
+        self._entries, self._ends = remaining, ends
+        self._note_largest(max((len(command) for command, _, _ in remaining), default=0))
+        self.on_compacted(before - self.size)
 
     @overload
     def __getitem__(self, item: int) -> RaftEntry: ...

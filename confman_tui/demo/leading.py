@@ -7,11 +7,11 @@ from pysyncobj import SyncObj
 from confman_tui.demo.links import Links
 from confman_tui.demo.pysyncobj_hacks import SyncObjInternals
 
-COMMIT_NOTICE_S = 0.002
+COMMIT_NOTICE_DELAY_S = 0.002
 """A new commit index is sent to the followers after this time, unless the next write carries it sooner."""
 
 
-class Leading:
+class Replicator:
     """Sends entries and the commit index while the node leads. Call `note_sent` when PySyncObj itself has sent."""
 
     def __init__(self, core: SyncObj, internals: SyncObjInternals, links: Links) -> None:
@@ -19,7 +19,7 @@ class Leading:
         self._internals = internals
         self._links = links
         self._sent_commit = 0
-        self.notice_at: float | None = None
+        self.commit_notice_at: float | None = None
         """When to send the commit index if no other message carries it."""
 
     def tick(self, now: float) -> None:
@@ -35,9 +35,9 @@ class Leading:
         if any(internals.next_index[self._links.peers[name]] <= last for name in self._links.connected):
             self._send_entries()
         elif self._sent_commit < core.raftCommitIndex:
-            if self.notice_at is None:
-                self.notice_at = now + COMMIT_NOTICE_S
-            elif now >= self.notice_at:
+            if self.commit_notice_at is None:
+                self.commit_notice_at = now + COMMIT_NOTICE_DELAY_S
+            elif now >= self.commit_notice_at:
                 self._send_entries()
 
     def send_commit_index(self) -> int:
@@ -49,7 +49,7 @@ class Leading:
     def note_sent(self) -> None:
         """Note that entries were sent, and with them the commit index."""
         self._sent_commit = self._core.raftCommitIndex
-        self.notice_at = None
+        self.commit_notice_at = None
 
     def _send_entries(self) -> None:
         self._internals.send_entries()

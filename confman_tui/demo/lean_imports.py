@@ -10,7 +10,7 @@ from types import ModuleType
 from typing import Any, cast
 
 
-def leave_out() -> None:
+def block_unused_imports() -> None:
     """Stub out uvicorn's command line and `cryptography`. Call this before importing uvicorn and PySyncObj."""
     # uvicorn's command line brings click and multiprocessing
     command_line = sys.modules["uvicorn.main"] = ModuleType("uvicorn.main")

@@ -24,16 +24,18 @@ from confman_tui.demo.log_matching import Message, plain_loads
 log = logging.getLogger(__name__)
 
 SOCKET_NAME = "raft.sock"
-RETRY_S = 0.1
+RECONNECT_INTERVAL_S = 0.1
 MAX_QUEUED_BYTES = 4 * 1024 * 1024
 """Beyond this, log entries for a node that doesn't read are dropped; the node requests them later."""
 _FRAME = struct.Struct("<Q")
 
 
-class _Frames(asyncio.Protocol):
+class _FramedConnection(asyncio.Protocol):
     """A connection that carries length-prefixed, pickled messages."""
 
-    def __init__(self, on_message: Callable[[_Frames, Any], None], on_lost: Callable[[_Frames], None]) -> None:
+    def __init__(
+        self, on_message: Callable[[_FramedConnection, Any], None], on_lost: Callable[[_FramedConnection], None]
+    ) -> None:
         self._on_message = on_message
         self._on_lost = on_lost
         self._buffer = bytearray()
@@ -84,7 +86,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
     Its working directory must be the node's own folder: paths are relative to it, because a socket's path may have only
     about a hundred characters.
 
-    Each message from another node goes to `on_message`, which passes it on to PySyncObj with `hand_over`.
+    Each message from another node goes to `on_message`, which passes it on to PySyncObj with `deliver`.
     """
 
     def __init__(self, name: str, peers: tuple[str, ...], silent_after_s: float, rtt_s: float = 0.0) -> None:
@@ -93,18 +95,18 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self.peers = {peer: Node(peer) for peer in peers}
         self.on_message: Callable[[Node, Message], None] = lambda _node, _message: None
         self.before_sending: Callable[[Node, Message], Message] = lambda _node, message: message
-        self.on_cut: Callable[[Node], None] = lambda _node: None
+        self.on_link_lost: Callable[[Node], None] = lambda _node: None
         """Messages in transit may have been lost with the link."""
         self._silent_after = silent_after_s
-        self._outgoing: dict[str, _Frames] = {}
+        self._outgoing: dict[str, _FramedConnection] = {}
         """Links that the peer has accepted."""
-        self._incoming: set[_Frames] = set()
+        self._incoming: set[_FramedConnection] = set()
         self._connected: set[str] = set()
         self._last_message: dict[str, float] = {}
         self._wake: dict[str, asyncio.Event] = {}
         self._tasks: list[asyncio.Task[None]] = []
         self._server: asyncio.AbstractServer | None = None
-        self._cut_from: set[str] = set()
+        self._blocked_peers: set[str] = set()
         self.impairment = Impairment(rtt_s / 2)
         self._loop: asyncio.AbstractEventLoop | None = None
 
@@ -117,7 +119,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self._server = await self._loop.create_unix_server(self._accept, SOCKET_NAME)
         for name in self.peers:
             self._wake[name] = asyncio.Event()
-            self._tasks.append(self._loop.create_task(self._reach(name)))
+            self._tasks.append(self._loop.create_task(self._keep_connected(name)))
 
     def destroy(self) -> None:
         for task in self._tasks:
@@ -125,41 +127,41 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self.impairment.close()
         if self._server is not None:
             self._server.close()
-        self._cut()
+        self._abort_all()
 
-    def _cut(self) -> None:
+    def _abort_all(self) -> None:
         for link in (*self._outgoing.values(), *self._incoming):
             link.abort()
 
     # -- isolation
 
     def isolate(self) -> None:
-        self._cut_from.update(self.peers)
-        self._cut()
+        self._blocked_peers.update(self.peers)
+        self._abort_all()
 
     def partition(self, peer: str) -> None:
-        self._cut_from.add(peer)
+        self._blocked_peers.add(peer)
         for link in (self._outgoing.get(peer), *(link for link in self._incoming if link.peer is self.peers[peer])):
             if link is not None:
                 link.abort()
 
     def heal(self) -> None:
-        self._cut_from.clear()
+        self._blocked_peers.clear()
         self.impairment.heal()
         for event in self._wake.values():
             event.set()
 
     # -- outgoing
 
-    async def _reach(self, name: str) -> None:
+    async def _keep_connected(self, name: str) -> None:
         assert self._loop is not None
         loop = self._loop
         node, wake = self.peers[name], self._wake[name]
         path = f"../{name}/{SOCKET_NAME}"
         while True:
-            if name not in self._cut_from:
+            if name not in self._blocked_peers:
                 welcomed, lost = asyncio.Event(), asyncio.Event()
-                frames = _Frames(lambda _link, _message, e=welcomed: e.set(), lambda _link, e=lost: e.set())  # type: ignore[misc]
+                frames = _FramedConnection(lambda _link, _message, e=welcomed: e.set(), lambda _link, e=lost: e.set())  # type: ignore[misc]
                 try:
                     await loop.create_unix_connection(lambda f=frames: f, path)  # type: ignore[misc]
                 except OSError:
@@ -169,18 +171,18 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
                     await self._serve_link(name, node, frames, welcomed, lost)
             wake.clear()
             try:
-                await asyncio.wait_for(wake.wait(), RETRY_S)
+                await asyncio.wait_for(wake.wait(), RECONNECT_INTERVAL_S)
             except TimeoutError:
                 continue
 
     async def _serve_link(
-        self, name: str, node: Node, frames: _Frames, welcomed: asyncio.Event, lost: asyncio.Event
+        self, name: str, node: Node, frames: _FramedConnection, welcomed: asyncio.Event, lost: asyncio.Event
     ) -> None:
         assert self._loop is not None
         waiting = [self._loop.create_task(welcomed.wait()), self._loop.create_task(lost.wait())]
         try:
             await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
-            if welcomed.is_set() and not lost.is_set() and name not in self._cut_from:
+            if welcomed.is_set() and not lost.is_set() and name not in self._blocked_peers:
                 self._outgoing[name] = frames
                 self._last_message[name] = self._loop.time()
                 self._set_connected(name, True)
@@ -191,23 +193,23 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
             frames.abort()
             if self._outgoing.get(name) is frames:
                 del self._outgoing[name]
-                self.on_cut(node)
+                self.on_link_lost(node)
                 self._set_connected(name, False)
 
     # -- incoming
 
-    def _accept(self) -> _Frames:
-        link = _Frames(self._received, self._incoming_lost)
+    def _accept(self) -> _FramedConnection:
+        link = _FramedConnection(self._received, self._incoming_lost)
         self._incoming.add(link)
         return link
 
-    def _incoming_lost(self, link: _Frames) -> None:
+    def _incoming_lost(self, link: _FramedConnection) -> None:
         self._incoming.discard(link)
 
-    def _received(self, link: _Frames, message: Any) -> None:
+    def _received(self, link: _FramedConnection, message: Any) -> None:
         if link.peer is None:
             link.peer = self.peers.get(message) if isinstance(message, str) else None
-            if link.peer is None or link.peer.id in self._cut_from:
+            if link.peer is None or link.peer.id in self._blocked_peers:
                 link.abort()
                 return
             link.send("welcome")
@@ -215,7 +217,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
             return
         name = link.peer.id
         assert self._loop is not None
-        if name in self._cut_from or self.impairment.loses_incoming(message):
+        if name in self._blocked_peers or self.impairment.loses_incoming(message):
             return
         self._last_message[name] = self._loop.time()
         if name in self._outgoing:
@@ -246,7 +248,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         for node in self.peers.values():
             self.send(node, {"type": "ping"})
 
-    def drop_silent(self, *, forgive: bool) -> None:
+    def disconnect_silent_peers(self, *, restart_wait: bool) -> None:
         """Count peers as disconnected after a long silence; a paused node's links stay up.
 
         A node that sees no peer starts no elections, so terms don't rise while the others are paused. ``restart_wait``
@@ -255,7 +257,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         assert self._loop is not None
         now = self._loop.time()
         for name in tuple(self._connected):
-            if forgive:
+            if restart_wait:
                 self._last_message[name] = now
             elif now - self._last_message[name] > self._silent_after:
                 self._set_connected(name, False)
@@ -272,5 +274,5 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self.impairment.send(link.send, self.before_sending(node, message))
         return True
 
-    def hand_over(self, node: Node, message: Message) -> None:
+    def deliver(self, node: Node, message: Message) -> None:
         self._onMessageReceived(node, message)

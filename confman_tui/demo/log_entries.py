@@ -43,7 +43,7 @@ _decode = msgspec.msgpack.Decoder(_PutNamespace | _DeleteNamespace | _PutEntry |
 _encode = msgspec.msgpack.Encoder().encode
 _tuple = msgspec.structs.astuple
 
-_APPLY = 0
+_APPLY_METHOD_ID = 0
 """PySyncObj's number for the only replicated method, `Store.apply`."""
 REGULAR, NO_OP = 0, 1
 """An entry's first byte, as PySyncObj numbers it: a call of `Store.apply`, or a new leader's empty entry."""
@@ -56,21 +56,21 @@ def encoded(data: Any) -> bytes:
     try:
         return _encode(data)
     except UnicodeEncodeError:
-        return _encode(_whole_characters(data))
+        return _encode(_replace_lone_surrogates(data))
 
 
-def _whole_characters(data: Any) -> Any:
+def _replace_lone_surrogates(data: Any) -> Any:
     if isinstance(data, str):
         return data.encode("utf-8", "replace").decode()
     if isinstance(data, (tuple, list)):
-        return [_whole_characters(item) for item in data]
+        return [_replace_lone_surrogates(item) for item in data]
     return data
 
 
 def dumps(call: tuple[int, tuple[Any, ...]]) -> bytes:
     """Encode a call of `Store.apply`, given in PySyncObj's form: method number and arguments."""
     number, arguments = call
-    if number != _APPLY:
+    if number != _APPLY_METHOD_ID:
         raise ValueError(f"method {number} is no command of the store")
     return encoded(arguments)
 
@@ -78,7 +78,7 @@ def dumps(call: tuple[int, tuple[Any, ...]]) -> bytes:
 def loads(data: bytes) -> tuple[int, tuple[Any, ...]]:
     """Decode a call. Raises msgspec.DecodeError if it is not one of the store's commands."""
     command = _decode(data)
-    return _APPLY, (command.__struct_config__.tag, *_tuple(command))
+    return _APPLY_METHOD_ID, (command.__struct_config__.tag, *_tuple(command))
 
 
 def check(command: bytes) -> None:

@@ -35,14 +35,14 @@ class Log(Protocol):
     def __getitem__(self, item: int, /) -> tuple[bytes, int, int]: ...
 
 
-class Outcome(NamedTuple):
+class MatchResult(NamedTuple):
     """What to do with a message."""
 
     deliver: Message | None
     reply: Message | None = None
 
 
-def without_known_entries(log: Log, message: Message) -> Outcome:
+def without_known_entries(log: Log, message: Message) -> MatchResult:
     """Process an `append_entries`, and leave out entries that the log already has.
 
     The caller has checked that the message's term is not an old one.
@@ -51,31 +51,33 @@ def without_known_entries(log: Log, message: Message) -> Outcome:
     previous: int = message["prevLogIdx"]
     first, last = log[0][1], log[-1][1]
     if not first <= previous <= last or log[previous - first][2] != message["prevLogTerm"]:
-        return Outcome(message)  # PySyncObj then asks the leader for earlier entries, and cuts nothing
+        return MatchResult(message)  # PySyncObj then asks the leader for earlier entries, and cuts nothing
     known = 0
     while known < len(entries) and entries[known][1] <= last and log[entries[known][1] - first][2] == entries[known][2]:
         known += 1
     matched = previous + known
     if known < len(entries) or matched == last:
         # Either there are entries to append, perhaps after a conflict, or there is nothing to cut.
-        return Outcome(_shortened(message, log, first, matched, entries[known:]))
+        return MatchResult(_with_entries_after(message, log, first, matched, entries[known:]))
     if log[-1][2] == message["term"]:
         # If the last entry is of this term, it came from this leader, and the whole log is the beginning of the
         # leader's.
-        return Outcome(_shortened(message, log, first, last, []))
+        return MatchResult(_with_entries_after(message, log, first, last, []))
     # Whether the rest matches is shown by the leader's next entries. Keep it, but don't count it as matched.
-    return Outcome(heartbeat(message, min(message["commit_index"], matched)), next_index(matched + 1))
+    return MatchResult(as_heartbeat(message, min(message["commit_index"], matched)), next_index_response(matched + 1))
 
 
-def heartbeat(message: Message, commit_index: int = 0) -> Message:
+def as_heartbeat(message: Message, commit_index: int = 0) -> Message:
     """Reduce an `append_entries` to a heartbeat, which does not change the log."""
     return {"type": "append_entries", "term": message["term"], "commit_index": commit_index}
 
 
-def _shortened(message: Message, log: Log, first: int, previous: int, entries: list[tuple[bytes, int, int]]) -> Message:
+def _with_entries_after(
+    message: Message, log: Log, first: int, previous: int, entries: list[tuple[bytes, int, int]]
+) -> Message:
     return {**message, "prevLogIdx": previous, "prevLogTerm": log[previous - first][2], "entries": entries}
 
 
-def next_index(index: int) -> Message:
+def next_index_response(index: int) -> Message:
     """Return a follower's response that its log matches up to ``index``, the entry that it needs next."""
     return {"type": "next_node_idx", "next_node_idx": index, "reset": False, "success": True}

@@ -12,7 +12,7 @@ import msgspec
 from confman_tui.demo import disk
 from confman_tui.demo.disk import DamagedError
 
-_LIMIT = 64 * 1024
+_MAX_FILE_BYTES = 64 * 1024
 
 
 class Meta(msgspec.Struct):
@@ -29,7 +29,7 @@ class _Stored(Meta, forbid_unknown_fields=True, kw_only=True):
     check: int
 
 
-def _check(meta: Meta) -> int:
+def _checksum(meta: Meta) -> int:
     return zlib.crc32(msgspec.json.encode((meta.term, meta.vote, meta.commit)))
 
 
@@ -42,10 +42,10 @@ def load(path: Path) -> Meta:
     if not path.exists() and not path.is_symlink():
         return Meta()
     try:
-        stored = _decode(disk.read_plain(path, _LIMIT))
+        stored = _decode(disk.read_regular_file(path, _MAX_FILE_BYTES))
     except (msgspec.DecodeError, RecursionError, UnicodeDecodeError) as error:
         raise DamagedError(path, f"it does not contain a valid term and vote ({error})") from None
-    if stored.check != _check(stored):
+    if stored.check != _checksum(stored):
         raise DamagedError(path, "its checksum does not match")
     return Meta(stored.term, stored.vote, stored.commit)
 
@@ -55,7 +55,7 @@ def save(path: Path, meta: Meta, *, fsync: bool) -> None:
     fresh = path.with_suffix(".new")
     fd = disk.create(fresh)
     try:
-        stored = _Stored(term=meta.term, vote=meta.vote, commit=meta.commit, check=_check(meta))
+        stored = _Stored(term=meta.term, vote=meta.vote, commit=meta.commit, check=_checksum(meta))
         disk.write_all(fd, _encode(stored))
         if fsync:
             disk.sync_file(fd)

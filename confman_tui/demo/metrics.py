@@ -46,7 +46,7 @@ class _Histogram:
         yield f"{name}_count{{{labels}}} {sum(self.counts)}"
 
 
-class NodeMetrics:
+class RaftMetrics:
     """A node's Prometheus metrics since its start. As in Confman, a series appears with its first event."""
 
     def __init__(self) -> None:
@@ -54,24 +54,24 @@ class NodeMetrics:
         self._histograms: defaultdict[str, _Histogram] = defaultdict(_Histogram)
         self._responses: defaultdict[tuple[str, str], _Histogram] = defaultdict(_Histogram)
 
-    def became(self, role: str) -> None:
+    def record_transition(self, role: str) -> None:
         """Count a change of role; ``role`` is the transition's metric name."""
         self._transitions[role] += 1
 
-    def heartbeat_round(self, seconds: float) -> None:
+    def record_heartbeat_round(self, seconds: float) -> None:
         self._histograms[names.HEARTBEATS].add(seconds * 1000)
 
-    def response(self, message: str, node: str, seconds: float) -> None:
+    def record_response_time(self, message: str, node: str, seconds: float) -> None:
         """Record how long a peer, given by its Raft name, took to respond to this kind of message."""
         self._responses[message, node].add(seconds * 1000)
 
-    def flushed(self, seconds: float) -> None:
+    def record_fsync(self, seconds: float) -> None:
         self._histograms[names.FLUSHES].add(seconds * 1000)
 
-    def deleted(self, size_bytes: int) -> None:
+    def record_compaction(self, size_bytes: int) -> None:
         self._histograms[names.DELETED].add(size_bytes)
 
-    def exposition(self, name: str, addresses: Mapping[str, str], commits: int = 0) -> str:
+    def prometheus_text(self, name: str, addresses: Mapping[str, str], commits: int = 0) -> str:
         """Render all metrics. ``name`` is this node's Raft name; ``addresses`` maps Raft names to base URLs."""
         server = f'dotnext_raft_server_address="{addresses[name]}/"'
         raft, log = f'otel_scope_name="{_SERVER}",{server}', f'otel_scope_name="{_LOG}"'

@@ -21,9 +21,9 @@ def main() -> None:
     except EOFError:
         raise SystemExit(EXIT_ORPHANED) from None
 
-    from confman_tui.demo.lean_imports import leave_out
+    from confman_tui.demo.lean_imports import block_unused_imports
 
-    leave_out()
+    block_unused_imports()
     from confman_tui.demo.server import run
 
     raise SystemExit(run(options))

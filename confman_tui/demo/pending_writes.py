@@ -10,7 +10,7 @@ from pysyncobj import FAIL_REASON
 from confman_tui.demo.raft_model import WriteResult
 from confman_tui.demo.reads import RPC_TIMEOUT_S
 
-Done = Callable[[bool | None, int], None]
+CommitCallback = Callable[[bool | None, int], None]
 """PySyncObj's callback, called with the command's result and a FAIL_REASON."""
 
 
@@ -20,7 +20,7 @@ class PendingWrites:
     def __init__(self) -> None:
         self._futures: set[asyncio.Future[WriteResult]] = set()
 
-    async def result_of(self, replicate: Callable[[Done], None]) -> WriteResult:
+    async def result_of(self, replicate: Callable[[CommitCallback], None]) -> WriteResult:
         """Call ``replicate`` with a callback, and wait at most `RPC_TIMEOUT_S` for the write's result."""
         loop = asyncio.get_running_loop()
         future: asyncio.Future[WriteResult] = loop.create_future()
@@ -41,7 +41,7 @@ class PendingWrites:
             timer.cancel()
             self._futures.discard(future)
 
-    def give_up(self) -> None:
+    def abandon_all(self) -> None:
         """Resolve all pending writes as indeterminate, because the node no longer leads."""
         for future in self._futures:
             if not future.done():

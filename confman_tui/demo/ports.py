@@ -69,10 +69,10 @@ def check_free(port: int) -> None:
         try:
             probe.bind((HOST, port))
         except OSError as error:
-            raise taken(port, error.strerror) from None
+            raise port_taken_error(port, error.strerror) from None
 
 
-def taken(port: int | str, why: str | None) -> UsageError:
+def port_taken_error(port: int | str, why: str | None) -> UsageError:
     return UsageError(
         f"Port {port} on {HOST} can't be used for the demo cluster ({why}); "
         "use --demo-ports auto, or name free ports with --demo-ports."

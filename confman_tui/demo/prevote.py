@@ -16,7 +16,7 @@ from confman_tui.demo.links import Links
 from confman_tui.demo.log_matching import Message
 from confman_tui.demo.pysyncobj_hacks import SyncObjInternals, clock
 
-ASK_AGAIN_S = 0.1
+RETRY_INTERVAL_S = 0.1
 
 
 class PreVote:
@@ -28,66 +28,66 @@ class PreVote:
         self._internals = internals
         self._links = links
         self._shortest, self._longest = election_timeout_s
-        self._ask_every_s = ASK_AGAIN_S + rtt_s
+        self._retry_interval_s = RETRY_INTERVAL_S + rtt_s
         """Includes the round trip, because a new round discards the responses that are still in transit."""
         self._leader_sent_at = float("-inf")
-        self._held: float | None = None
+        self._postponed_deadline: float | None = None
         """The deadline that was set to postpone an election; None until the election timeout has passed."""
         self._round = 0
-        self._ask_at = 0.0
-        self._agreeing: set[str] = set()
-        self._asked_at = 0.0
-        self._unanswered: set[str] = set()
+        self._next_round_at = 0.0
+        self._granted: set[str] = set()
+        self._round_started_at = 0.0
+        self._pending: set[str] = set()
         """Peers that have not granted the current round's request."""
-        self.on_answer: Callable[[str, float], None] = lambda _node, _seconds: None
+        self.on_response_time: Callable[[str, float], None] = lambda _node, _seconds: None
         """Called with a peer's name and the seconds until it granted the pre-vote, or until the round ended."""
 
     @property
-    def standing(self) -> bool:
+    def in_progress(self) -> bool:
         """Whether the election timeout has passed, and pre-votes are being collected."""
-        return self._held is not None and self._held == self._internals.election_deadline
+        return self._postponed_deadline is not None and self._postponed_deadline == self._internals.election_deadline
 
-    def on_leader(self, now: float) -> None:
+    def on_leader_message(self, now: float) -> None:
         self._leader_sent_at = now
 
     def before_tick(self, now: float) -> None:
         """Decide whether this tick may start an election. Not to be called on a leader."""
-        if not self.standing:
+        if not self.in_progress:
             # A leader's message or a vote has set a new deadline, or none was set yet.
-            self._held = None
+            self._postponed_deadline = None
             if self._internals.election_deadline > now:
                 return
-            self._ask_at = now
-            self._unanswered.clear()
+            self._next_round_at = now
+            self._pending.clear()
             # Peers that granted an earlier round may have a leader by now.
-            self._agreeing.clear()
-        if 1 + len(self._agreeing) > (1 + len(self._links.peers)) / 2:
-            self._agreeing.clear()
-            self._held = None
+            self._granted.clear()
+        if 1 + len(self._granted) > (1 + len(self._links.peers)) / 2:
+            self._granted.clear()
+            self._postponed_deadline = None
             self._internals.election_deadline = now - 1.0
             return
-        if now >= self._ask_at:
-            self._ask_at = now + self._ask_every_s
-            self._ask(now)
-        self._held = self._internals.election_deadline = now + self._longest
+        if now >= self._next_round_at:
+            self._next_round_at = now + self._retry_interval_s
+            self._request_pre_votes(now)
+        self._postponed_deadline = self._internals.election_deadline = now + self._longest
 
     def next_tick(self) -> float:
         """Return the time by which the next tick is needed."""
-        return self._ask_at if self.standing else self._internals.election_deadline
+        return self._next_round_at if self.in_progress else self._internals.election_deadline
 
-    def _ask(self, now: float) -> None:
-        for name in self._unanswered:
-            self.on_answer(name, now - self._asked_at)
+    def _request_pre_votes(self, now: float) -> None:
+        for name in self._pending:
+            self.on_response_time(name, now - self._round_started_at)
         self._round += 1
-        self._agreeing.clear()
-        self._unanswered.clear()
-        self._asked_at = now
+        self._granted.clear()
+        self._pending.clear()
+        self._round_started_at = now
         _, index, term = self._internals.log[-1]
         for node in self._links.peers.values():
             if self._links.send(node, {"type": "pre_vote", "round": self._round, "index": index, "term": term}):
-                self._unanswered.add(node.id)
+                self._pending.add(node.id)
 
-    def on_question(self, node: Node, message: Message, now: float, *, leads: bool) -> None:
+    def on_request(self, node: Node, message: Message, now: float, *, leads: bool) -> None:
         """Grant a peer's pre-vote if the leader is silent here too and the peer's log is at least as complete."""
         _, index, term = self._internals.log[-1]
         silent = not leads and now - self._leader_sent_at >= self._shortest
@@ -95,8 +95,8 @@ class PreVote:
             self._links.send(node, {"type": "pre_vote_granted", "round": message["round"]})
 
     def on_granted(self, node: Node, message: Message) -> None:
-        if message["round"] == self._round and node.id in self._unanswered:
-            self._unanswered.discard(node.id)
-            self.on_answer(node.id, clock() - self._asked_at)
-        if message["round"] == self._round and self.standing:
-            self._agreeing.add(node.id)
+        if message["round"] == self._round and node.id in self._pending:
+            self._pending.discard(node.id)
+            self.on_response_time(node.id, clock() - self._round_started_at)
+        if message["round"] == self._round and self.in_progress:
+            self._granted.add(node.id)

@@ -25,7 +25,7 @@ from confman_tui.demo import disk
 from confman_tui.demo import ports as ports_of
 from confman_tui.demo.datafolder import DataFolder
 from confman_tui.demo.disk import DamagedError
-from confman_tui.demo.ending import LOG, way_on, why_ended, word_for
+from confman_tui.demo.ending import LOG_FILE, exit_reason, recovery_advice, short_exit_reason
 from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_PORT_TAKEN
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.faults.shutdown import shutdown_of
@@ -34,7 +34,7 @@ from confman_tui.systems.interface import StatusError, System
 
 
 @dataclass
-class Node:
+class NodeProcess:
     """One node's process, and the faults injected into it."""
 
     name: str
@@ -49,7 +49,7 @@ class Node:
     end_reported: bool = False
 
     @property
-    def ended(self) -> int | None:
+    def exit_code(self) -> int | None:
         """None while the process runs, and before it is started."""
         return self.process.poll() if self.process is not None else None
 
@@ -59,7 +59,7 @@ class Node:
         return self.process.pid if self.process is not None and self.process.poll() is None else None
 
 
-class Processes:
+class ProcessCluster:
     """The base of both demo clusters: the part of `DemoControl` that starts, stops and signals processes.
 
     Subclasses implement `_launch`. All methods are thread-safe. Nodes always end with this process, even after SIGKILL.
@@ -87,9 +87,9 @@ class Processes:
         self._data_dir = data_dir
         self._lock = threading.RLock()
         self._folder: DataFolder | None = None
-        self._nodes: dict[str, Node] = {}
+        self._nodes: dict[str, NodeProcess] = {}
 
-    def _launch(self, node: Node, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
+    def _launch(self, node: NodeProcess, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
         """Start the node's process, with its output on the descriptor ``log``. Raises OSError.
 
         ``first`` says whether the whole cluster is starting.
@@ -124,10 +124,11 @@ class Processes:
             if self._data_dir is None:
                 self._folder = DataFolder.temporary(count, name)
             else:
-                self._folder = DataFolder.kept(self._data_dir, count, name)
+                self._folder = DataFolder.persistent(self._data_dir, count, name)
             atexit.register(self.stop)
             self._nodes = {
-                url: Node(folder.name, url, folder) for url, folder in zip(self.urls, self._folder.nodes, strict=True)
+                url: NodeProcess(folder.name, url, folder)
+                for url, folder in zip(self.urls, self._folder.nodes, strict=True)
             }
             try:
                 for node in self._nodes.values():
@@ -136,11 +137,11 @@ class Processes:
                 self.stop()
                 raise
 
-    def _spawn(self, node: Node, folder: DataFolder, *, first: bool) -> None:
+    def _spawn(self, node: NodeProcess, folder: DataFolder, *, first: bool) -> None:
         try:
             # The user may have removed the folder, which is the way to bring back a node with damaged data.
             node.folder.mkdir(mode=0o700, exist_ok=True)
-            log = disk.open_plain(node.folder / LOG, os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+            log = disk.open_regular_file(node.folder / LOG_FILE, os.O_WRONLY | os.O_APPEND | os.O_CREAT)
             try:
                 node.process = self._launch(node, folder, log, first=first)
             finally:
@@ -162,47 +163,47 @@ class Processes:
         """
         end = time.monotonic() + deadline_s
         while True:
-            states = [self._ask_ready(url) for url in self._still_starting()]
+            states = [self._poll_status(url) for url in self._surviving_urls()]
             if all(ready for ready, _ in states) and any(leads for _, leads in states):
                 return True
             if time.monotonic() >= end:
                 return False
             time.sleep(0.02)
 
-    def _ask_ready(self, url: str) -> tuple[bool, bool]:
+    def _poll_status(self, url: str) -> tuple[bool, bool]:
         """Return whether a node is ready, and whether it leads."""
-        asked = self.system.status_request
+        request = self.system.status_request
         connection = http.client.HTTPConnection(urlsplit(url).netloc, timeout=0.5)
         try:
-            connection.request(asked.method, asked.path, asked.body, dict(asked.headers))
-            answer = connection.getresponse()
-            status = self.system.status(answer.status, answer.read())
+            connection.request(request.method, request.path, request.body, dict(request.headers))
+            response = connection.getresponse()
+            status = self.system.status(response.status, response.read())
             return status.ready, status.leads
         except (OSError, http.client.HTTPException, StatusError):
             return False, False
         finally:
             connection.close()
 
-    def _still_starting(self) -> list[str]:
+    def _surviving_urls(self) -> list[str]:
         """Return the URLs of the nodes that have not exited. Raises like `wait_ready`."""
         with self._lock:
-            ended = {node.url: code for node in self._nodes.values() if (code := node.ended) is not None}
+            ended = {node.url: code for node in self._nodes.values() if (code := node.exit_code) is not None}
             for url, code in ended.items():
                 if code == EXIT_PORT_TAKEN:
-                    raise ports_of.taken(url.rpartition(":")[2], "Address already in use")
+                    raise ports_of.port_taken_error(url.rpartition(":")[2], "Address already in use")
             left = [url for url in self.urls if url not in ended]
             for url, code in ended.items():
                 if code != EXIT_DAMAGED or len(left) <= len(self.urls) // 2:
                     node = self._nodes[url]
                     how = "did not start: it was" if code < 0 else "ended at once:"
-                    raise ClusterError(f"The demo cluster's node {url} {how} {why_ended(node.folder, code)}.")
+                    raise ClusterError(f"The demo cluster's node {url} {how} {exit_reason(node.folder, code)}.")
             return left
 
     @property
     def ended(self) -> tuple[str, ...]:
         """The nodes (URLs) whose process has ended, by a fault or by itself."""
         with self._lock:
-            return tuple(node.url for node in self._nodes.values() if node.ended is not None)
+            return tuple(node.url for node in self._nodes.values() if node.exit_code is not None)
 
     def take_ended(self) -> tuple[EndedNode, ...]:
         """Return the unexpected exits not reported yet; nothing while another operation on the nodes is running."""
@@ -211,12 +212,12 @@ class Processes:
         try:
             found = []
             for node in self._nodes.values():
-                code = node.ended
+                code = node.exit_code
                 if code is not None and not (node.killed or node.end_reported):
                     node.end_reported = True
-                    why, way = why_ended(node.folder, code), way_on(node.folder, code)
+                    why, way = exit_reason(node.folder, code), recovery_advice(node.folder, code)
                     sentence = f"{node.url} exited unexpectedly: {why}; {way}"
-                    found.append(EndedNode(node.url, word_for(code), sentence))
+                    found.append(EndedNode(node.url, short_exit_reason(code), sentence))
             return tuple(found)
         finally:
             self._lock.release()
@@ -259,7 +260,7 @@ class Processes:
     def kill(self, node: str) -> None:
         """Send SIGKILL, and wait until the process is gone."""
         with self._lock:
-            process = self._running(node)
+            process = self._running_process(node)
             self._find(node).killed = True
             process.kill()
             process.end(0.0)
@@ -267,7 +268,7 @@ class Processes:
     def terminate(self, node: str) -> FaultCommand:
         """Send SIGTERM."""
         with self._lock:
-            process = self._running(node)
+            process = self._running_process(node)
             self._find(node).killed = True
             process.send_signal(signal.SIGTERM)
             return shutdown_of(process.pid, lambda: process.poll() is None)
@@ -275,13 +276,13 @@ class Processes:
     def pause(self, node: str) -> None:
         """Send SIGSTOP."""
         with self._lock:
-            self._running(node).send_signal(signal.SIGSTOP)
+            self._running_process(node).send_signal(signal.SIGSTOP)
             self._find(node).paused = True
 
     def resume(self, node: str) -> None:
         """Send SIGCONT, which does nothing to a node that is not paused."""
         with self._lock:
-            self._running(node).send_signal(signal.SIGCONT)
+            self._running_process(node).send_signal(signal.SIGCONT)
             self._find(node).paused = False
 
     def restart(self, node: str) -> None:
@@ -313,14 +314,14 @@ class Processes:
     def prepare(self, node: str) -> None:
         """Do nothing: the node's process is already known."""
 
-    def _find(self, node: str) -> Node:
+    def _find(self, node: str) -> NodeProcess:
         found = self._nodes.get(node.rstrip("/"))
         if found is None:
             known = ", ".join(self._nodes) or "none, it is not started"
             raise FaultRefusedError(f"{node} is not a node of the demo cluster (its nodes: {known}).")
         return found
 
-    def _running(self, node: str) -> ChildProcess:
+    def _running_process(self, node: str) -> ChildProcess:
         found = self._find(node)
         if found.process is None or found.pid is None:
             raise FaultRefusedError(f"{node} has no running process; restart it first.")

@@ -37,7 +37,7 @@ clock = monotonic
 """The clock of PySyncObj's deadlines, in seconds."""
 
 
-def use(journal: NodeJournal, snapshots: Snapshots) -> None:
+def install_storage(journal: NodeJournal, snapshots: Snapshots) -> None:
     """Make the next `SyncObj` of this process use this journal and these snapshots instead of its own, and
     `log_entries` instead of pickles.
 
@@ -45,16 +45,16 @@ def use(journal: NodeJournal, snapshots: Snapshots) -> None:
     """
     for name in ("createJournal", "Serializer", "pickle", "_COMMAND_TYPE"):
         if not hasattr(pysyncobj.syncobj, name):
-            raise RuntimeError(_missing(name))
+            raise RuntimeError(_missing_name_text(name))
     kinds = pysyncobj.syncobj._COMMAND_TYPE
     if (kinds.REGULAR, kinds.NO_OP) != (log_entries.REGULAR, log_entries.NO_OP):
-        raise RuntimeError(_missing("command type of these numbers"))
+        raise RuntimeError(_missing_name_text("command type of these numbers"))
     pysyncobj.syncobj.pickle = log_entries
     pysyncobj.syncobj.createJournal = lambda _file: journal
     pysyncobj.syncobj.Serializer = lambda *_settings: snapshots
 
 
-def _missing(name: str) -> str:
+def _missing_name_text(name: str) -> str:
     return f"PySyncObj {VERSION} has no {name}; the demo cluster was written against {CHECKED_VERSION}"
 
 
@@ -76,7 +76,7 @@ class SyncObjInternals:
     def __init__(self, core: SyncObj) -> None:
         for name in (*(f"_SyncObj__{name}" for name in self._NAMES), "_isLeader", "_getLeader"):
             if not hasattr(core, name):
-                raise RuntimeError(_missing(name.removeprefix("_SyncObj__")))
+                raise RuntimeError(_missing_name_text(name.removeprefix("_SyncObj__")))
         self._core: Any = core
 
     @property
@@ -132,18 +132,18 @@ class SyncObjInternals:
         """Send each follower its missing entries and the commit index now."""
         self._core._SyncObj__sendAppendEntries()
 
-    def tick(self, *, may_stand: bool) -> None:
+    def tick(self, *, may_start_election: bool) -> None:
         """Run one PySyncObj tick.
 
         The flag is needed because the election deadline can pass between the caller's check and PySyncObj's.
         """
         deadline = self.election_deadline
-        if not may_stand:
+        if not may_start_election:
             self.election_deadline = float("inf")
         try:
             self._core.doTick(0)
         finally:
-            if not may_stand:
+            if not may_start_election:
                 self.election_deadline = deadline
 
     def election_timeout(self) -> float:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 
 
-class GapError(Exception):
+class LogGapError(Exception):
     """The node lacks log entries that it can't get yet, so it must not serve reads."""
 
 

@@ -41,10 +41,10 @@ def socket_name(caller: str, callee: str) -> str:
     return f"{caller}-to-{callee}"
 
 
-class _End(asyncio.Protocol):
+class _Side(asyncio.Protocol):
     """The relay's connection with one member. What that member sends is passed on to `other`."""
 
-    other: _End
+    other: _Side
 
     def __init__(self, relay: Relay, member: str) -> None:
         self._relay = relay
@@ -131,7 +131,7 @@ class Relay:
 
     def __init__(self, network: Network) -> None:
         self.network = network
-        self.ends: set[_End] = set()
+        self.ends: set[_Side] = set()
         self._servers: list[asyncio.Server] = []
         """uvloop closes a Unix server that nothing refers to."""
         self._dialing: set[asyncio.Task[None]] = set()
@@ -146,8 +146,8 @@ class Relay:
         for end in tuple(self.ends):
             end.apply_network()
 
-    def _accept(self, caller: str, callee: str) -> _End:
-        near, far = _End(self, caller), _End(self, callee)
+    def _accept(self, caller: str, callee: str) -> _Side:
+        near, far = _Side(self, caller), _Side(self, callee)
         near.other, far.other = far, near
         self.ends.update((near, far))
         task = asyncio.get_running_loop().create_task(self._dial(far, f"../{callee}/{callee}:0"))
@@ -155,7 +155,7 @@ class Relay:
         task.add_done_callback(self._dialing.discard)
         return near
 
-    async def _dial(self, far: _End, path: str) -> None:
+    async def _dial(self, far: _Side, path: str) -> None:
         try:
             await asyncio.get_running_loop().create_unix_connection(lambda: far, path)
         except OSError:

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from confman_tui.core.child_process.inside import STDIN
 
-TRIES, EVERY_S = 200, 0.05
+MAX_ATTEMPTS, RETRY_INTERVAL_S = 200, 0.05
 """Removal is retried while a node is still exiting."""
 
 
@@ -33,7 +33,7 @@ def main() -> None:
 
     from confman_tui.demo.datafolder import remove_unused
 
-    for _ in range(TRIES):
+    for _ in range(MAX_ATTEMPTS):
         for process in psutil.process_iter(["cmdline"]):
             if any(f"={folder}{os.sep}" in word for word in process.info["cmdline"] or ()):
                 with suppress(psutil.Error):
@@ -42,7 +42,7 @@ def main() -> None:
             remove_unused(folder)
         if not folder.exists():
             return
-        time.sleep(EVERY_S)
+        time.sleep(RETRY_INTERVAL_S)
 
 
 if __name__ == "__main__":

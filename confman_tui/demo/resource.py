@@ -8,19 +8,19 @@ from collections.abc import Awaitable, Callable, Mapping
 from starlette.types import Receive, Scope, Send
 
 from confman_tui.demo import answers
-from confman_tui.demo.answers import Answer, Listing
-from confman_tui.demo.raft_model import GapError
+from confman_tui.demo.answers import AsgiResponse, StreamedList
+from confman_tui.demo.raft_model import LogGapError
 
-BODY_LIMIT = 50 * 1024 * 1024
+MAX_BODY_BYTES = 50 * 1024 * 1024
 
-KEYS: dict[str, tuple[str, bool]] = {
+API_KEYS: dict[str, tuple[str, bool]] = {
     "confman_dev_abc123": ("Development Admin", True),
     "confman_dev_reader": ("Development Reader", False),
 }
 """Confman's own development keys, with their names and whether they may write."""
 
 
-class Call:
+class AsgiRequest:
     """An HTTP request, as a handler sees it."""
 
     __slots__ = ("_receive", "_scope", "user")
@@ -55,7 +55,7 @@ class Call:
     async def body(self) -> bytes | None:
         """Return the body, or None if it exceeds `MAX_BODY_BYTES`."""
         length = self.header(b"content-length")
-        if length is not None and length.isdigit() and int(length) > BODY_LIMIT:
+        if length is not None and length.isdigit() and int(length) > MAX_BODY_BYTES:
             return None
         message = await self._receive()
         if not message.get("more_body"):
@@ -64,12 +64,12 @@ class Call:
         while message.get("more_body"):
             message = await self._receive()
             data += message.get("body", b"")
-            if len(data) > BODY_LIMIT:
+            if len(data) > MAX_BODY_BYTES:
                 return None
         return bytes(data)
 
 
-Handler = Callable[[Call], Awaitable[Answer | Listing]]
+Handler = Callable[[AsgiRequest], Awaitable[AsgiResponse | StreamedList]]
 
 
 class Resource:
@@ -81,32 +81,32 @@ class Resource:
         self._open = open_to_all
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        answer = await self._answer(scope, receive)
-        await answer(scope, receive, send)
+        response = await self._dispatch(scope, receive)
+        await response(scope, receive, send)
 
-    async def _answer(self, scope: Scope, receive: Receive) -> Answer | Listing:
+    async def _dispatch(self, scope: Scope, receive: Receive) -> AsgiResponse | StreamedList:
         method = scope["method"]
         handler = self._handlers.get(method)
         if handler is None:
             return answers.method_not_allowed(self._allowed, head=method == "HEAD")
-        call = Call(scope, receive)
+        request = AsgiRequest(scope, receive)
         if not self._open:
-            who = _user(call.header(b"x-api-key"))
+            who = _authenticate(request.header(b"x-api-key"))
             if who is None:
                 return answers.empty(401)
-            call.user, may_write = who
+            request.user, may_write = who
             if method != "GET" and not may_write:
                 return answers.empty(403)
         try:
-            return await handler(call)
-        except GapError:
+            return await handler(request)
+        except LogGapError:
             return answers.read_barrier_failed()
 
 
-def _user(key: bytes | None) -> tuple[str, bool] | None:
+def _authenticate(key: bytes | None) -> tuple[str, bool] | None:
     if key is None:
         return None
-    for known, who in KEYS.items():
+    for known, who in API_KEYS.items():
         if hmac.compare_digest(known.encode(), key):
             return who
     return None

@@ -67,7 +67,7 @@ def run(options: NodeOptions) -> int:
     # It would warn on each tick while a snapshot can't be written, which `Snapshots` already logs.
     logging.getLogger("pysyncobj").setLevel(logging.ERROR)
     lock = os.open("lock", os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
-    if not _locked(lock):
+    if not _acquire_folder_lock(lock):
         log.error("another process uses this folder")
         return EXIT_FOLDER_TAKEN
     try:
@@ -78,7 +78,7 @@ def run(options: NodeOptions) -> int:
     return event_loop.run(_serve(options, listening))
 
 
-def _locked(fd: int) -> bool:
+def _acquire_folder_lock(fd: int) -> bool:
     deadline = time.monotonic() + FOLDER_WAIT_S
     while True:
         try:
@@ -152,7 +152,7 @@ async def _serve(options: NodeOptions, listening: socket.socket) -> int:
             case Heal():
                 raft.heal()
 
-    MessagePipe(loop, STDIN, None, NodeCommand, on_command, _orphaned)
+    MessagePipe(loop, STDIN, None, NodeCommand, on_command, _exit_orphaned)
     # Objects loaded by now stay for good, so exclude them from garbage collection.
     gc.collect()
     gc.freeze()
@@ -162,6 +162,6 @@ async def _serve(options: NodeOptions, listening: socket.socket) -> int:
     return 0
 
 
-def _orphaned() -> None:
+def _exit_orphaned() -> None:
     log.error("the program that started this node has ended")
     os._exit(EXIT_ORPHANED)

@@ -22,8 +22,8 @@ from pysyncobj.config import SERIALIZER_STATE
 from confman_tui.demo import disk
 from confman_tui.demo.disk import DamagedError
 from confman_tui.demo.journal_file import RaftEntry
-from confman_tui.demo.snapshot_file import Head, Reader, Writer
-from confman_tui.demo.store import Entry, Store
+from confman_tui.demo.snapshot_file import Head, SnapshotReader, SnapshotWriter
+from confman_tui.demo.store import Store, StoredEntry
 
 log = logging.getLogger(__name__)
 
@@ -39,9 +39,9 @@ Part = tuple[bytes, int, bool]
 """A part of a snapshot file: its bytes, their offset, and whether the file has ended (then without bytes)."""
 
 
-class _Writing(NamedTuple):
+class _SnapshotInProgress(NamedTuple):
     file: BinaryIO
-    writer: Writer
+    writer: SnapshotWriter
     slices: Iterator[list[tuple[Any, ...]]]
 
 
@@ -59,9 +59,9 @@ class Snapshots:
         self._store = store
         self._file = file
         self._fsync = fsync
-        self._fresh = file.with_suffix(".new")
+        self._new_file = file.with_suffix(".new")
         self._incoming_file = file.with_suffix(".incoming")
-        self._writing: _Writing | None = None
+        self._writing: _SnapshotInProgress | None = None
         self._state: int = SERIALIZER_STATE.NOT_SERIALIZING
         self._entry_id: int | None = None
         self._retry_at = 0.0
@@ -69,7 +69,7 @@ class Snapshots:
         self._incoming: BinaryIO | None = None
         self._loaded: LastEntries | None = None
         """Set when the store already holds the file's state: the result of the next `deserialize`."""
-        self.refused = ""
+        self.rejection_reason = ""
         """Why the leader's last snapshot was unusable; empty otherwise. While set, the store lacks compacted
         entries."""
 
@@ -94,23 +94,23 @@ class Snapshots:
         _, last, previous, _ = data
         namespaces, entries = self._store.rows()
         try:
-            file = os.fdopen(disk.create(self._fresh), "wb")
-            writer = Writer(file, Head(last, previous, namespaces, len(entries)))
+            file = os.fdopen(disk.create(self._new_file), "wb")
+            writer = SnapshotWriter(file, Head(last, previous, namespaces, len(entries)))
         except OSError as error:
             self._failed(error)
             return
-        self._writing = _Writing(file, writer, slices(entries))
+        self._writing = _SnapshotInProgress(file, writer, slices(entries))
         self._state = SERIALIZER_STATE.SERIALIZING
         loop.call_later(SLICE_PAUSE_S, self._write_slice, self._writing)
 
-    def _write_slice(self, writing: _Writing) -> None:
+    def _write_slice(self, writing: _SnapshotInProgress) -> None:
         if writing is not self._writing:
             return
         loop = asyncio.get_running_loop()
         try:
             rows = next(writing.slices, None)
             if rows is not None:
-                writing.writer.rows(rows)
+                writing.writer.write_slice(rows)
                 loop.call_later(SLICE_PAUSE_S, self._write_slice, writing)
                 return
             writing.file.flush()
@@ -124,14 +124,14 @@ class Snapshots:
         else:
             self._finish(writing, None)
 
-    def _finish(self, writing: _Writing, error: BaseException | None) -> None:
+    def _finish(self, writing: _SnapshotInProgress, error: BaseException | None) -> None:
         if writing is not self._writing:
             return
         try:
             if error is not None:
                 raise error
             writing.file.close()
-            self._replace(self._fresh)
+            self._replace(self._new_file)
         except OSError as failure:
             self._failed(failure)
         else:
@@ -167,7 +167,7 @@ class Snapshots:
         return self._loaded
 
     def _load(self, file: Path) -> LastEntries:
-        reader = Reader(file)
+        reader = SnapshotReader(file)
         head = reader.head
         self._store.load(head.namespaces, reader.entries())
         return LastEntries(head.previous, head.last)
@@ -187,7 +187,7 @@ class Snapshots:
         if file is None:
             if not self._file.exists():
                 return None
-            file = self._outgoing[transmissionID] = os.fdopen(disk.open_plain(self._file, os.O_RDONLY), "rb")
+            file = self._outgoing[transmissionID] = os.fdopen(disk.open_regular_file(self._file, os.O_RDONLY), "rb")
         offset = file.tell()
         data = file.read(PART_BYTES)
         if not data:
@@ -223,15 +223,15 @@ class Snapshots:
             loaded = self._load(self._incoming_file)
         except DamagedError as error:
             # Without a response the leader sends it again.
-            if not self.refused:
+            if not self.rejection_reason:
                 log.error("not ready, because the snapshot that the leader sent can't be taken: %s", error)
-            self.refused = str(error)
+            self.rejection_reason = str(error)
             return False
         # A snapshot that is being written here is older, and must not replace this one.
         self._give_up_writing()
         self._state = SERIALIZER_STATE.NOT_SERIALIZING
         self._replace(self._incoming_file)
-        self._loaded, self.refused = loaded, ""
+        self._loaded, self.rejection_reason = loaded, ""
         return True
 
     def _drop_incoming(self) -> None:
@@ -240,7 +240,7 @@ class Snapshots:
             self._incoming = None
 
 
-def slices(entries: list[tuple[tuple[str, str], Entry]]) -> Iterator[list[tuple[Any, ...]]]:
+def slices(entries: list[tuple[tuple[str, str], StoredEntry]]) -> Iterator[list[tuple[Any, ...]]]:
     """Yield the entries as rows, grouped into the slices of a snapshot file."""
     rows: list[tuple[Any, ...]] = []
     characters = 0

@@ -18,7 +18,7 @@ from confman_tui.demo.disk import DamagedError
 from confman_tui.demo.journal_file import RaftEntry
 
 MAGIC = b"confman-demo-snapshot-2\n"
-_KIND = b"confman-demo-snapshot-"
+_MAGIC_PREFIX = b"confman-demo-snapshot-"
 _FRAME = struct.Struct("<II")
 """The length of the slice that follows, and the checksum up to the slice's end."""
 
@@ -39,11 +39,11 @@ class Head(msgspec.Struct, frozen=True, array_like=True, forbid_unknown_fields=T
     """The number of entries that follow."""
 
 
-_head = msgspec.msgpack.Decoder(Head).decode
-_slice = msgspec.msgpack.Decoder(list[EntryRow]).decode
+_decode_head = msgspec.msgpack.Decoder(Head).decode
+_decode_slice = msgspec.msgpack.Decoder(list[EntryRow]).decode
 
 
-class Writer:
+class SnapshotWriter:
     """Writes a snapshot into an open file. Raises OSError."""
 
     def __init__(self, file: BinaryIO, head: Head) -> None:
@@ -52,7 +52,7 @@ class Writer:
         file.write(MAGIC)
         self._write(head)
 
-    def rows(self, rows: Sequence[Any]) -> None:
+    def write_slice(self, rows: Sequence[Any]) -> None:
         self._write(rows)
 
     def _write(self, data: Any) -> None:
@@ -63,23 +63,23 @@ class Writer:
         self._file.write(payload)
 
 
-class Reader:
+class SnapshotReader:
     """Reads a snapshot once, from beginning to end. Raises DamagedError or OSError."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
-        self._file = os.fdopen(disk.open_plain(path, os.O_RDONLY), "rb")
+        self._file = os.fdopen(disk.open_regular_file(path, os.O_RDONLY), "rb")
         try:
             self._left = os.fstat(self._file.fileno()).st_size
             self._crc = zlib.crc32(MAGIC)
             self._at = 0
-            begin = self._take(len(MAGIC))
+            begin = self._read_exactly(len(MAGIC))
             if begin != MAGIC:
-                other = begin.startswith(_KIND)
+                other = begin.startswith(_MAGIC_PREFIX)
                 raise DamagedError(
                     path, "another version of this program wrote it" if other else "it is no snapshot", 0
                 )
-            self.head: Head = self._next(_head)
+            self.head: Head = self._read_frame(_decode_head)
             for command, index, _ in (self.head.previous, self.head.last):
                 self._check(command, index)
         except BaseException:
@@ -97,7 +97,7 @@ class Reader:
         with self._file:
             missing = self.head.rows
             while missing:
-                rows: list[EntryRow] = self._next(_slice)
+                rows: list[EntryRow] = self._read_frame(_decode_slice)
                 missing -= len(rows)
                 if missing < 0 or not rows:
                     raise DamagedError(
@@ -107,10 +107,10 @@ class Reader:
             if self._left:
                 raise DamagedError(self._path, f"{self._left} extra bytes follow its end", self._at)
 
-    def _next(self, decode: Any) -> Any:
+    def _read_frame(self, decode: Any) -> Any:
         begin = self._at
-        size, crc = _FRAME.unpack(self._take(_FRAME.size))
-        payload = self._take(size)
+        size, crc = _FRAME.unpack(self._read_exactly(_FRAME.size))
+        payload = self._read_exactly(size)
         self._crc = zlib.crc32(payload, zlib.crc32(size.to_bytes(4, "little"), self._crc))
         if self._crc != crc:
             raise DamagedError(self._path, "the data there is corrupt", begin)
@@ -119,7 +119,7 @@ class Reader:
         except (msgspec.DecodeError, RecursionError, UnicodeDecodeError) as error:
             raise DamagedError(self._path, f"the data there is not part of a snapshot ({error})", begin) from None
 
-    def _take(self, size: int) -> bytes:
+    def _read_exactly(self, size: int) -> bytes:
         if size > self._left:
             raise DamagedError(self._path, f"it ends {size - self._left} bytes too soon", self._at + self._left)
         data = self._file.read(size)

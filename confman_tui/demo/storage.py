@@ -27,18 +27,18 @@ class Storage(NamedTuple):
 def open_storage(folder: Path, store: Store, *, fsync: bool) -> Storage:
     """Load the snapshot into the store and open the journal. Raises DamagedError or OSError."""
     snapshots = Snapshots(store, folder / SNAPSHOT, fsync=fsync)
-    held = snapshots.load()
+    snapshot_end = snapshots.load()
     journal_file = folder / JOURNAL
-    if not journal_file.exists() and (held is not None or (folder / META).exists()):
+    if not journal_file.exists() and (snapshot_end is not None or (folder / META).exists()):
         raise DamagedError(journal_file, "it is missing, and other files of the node are there")
     journal = NodeJournal(folder, fsync=fsync)
-    if held is not None:
-        align_journal(journal, held)
-    _check(folder, journal, held)
+    if snapshot_end is not None:
+        align_journal(journal, snapshot_end)
+    _check_no_gap(folder, journal, snapshot_end)
     return Storage(journal, snapshots)
 
 
-def align_journal(journal: NodeJournal, held: LastEntries) -> None:
+def align_journal(journal: NodeJournal, snapshot_end: LastEntries) -> None:
     """Shorten the journal to begin where the snapshot ends, before PySyncObj sees either.
 
     After a kill between writing a snapshot and shortening the journal, the journal begins earlier. PySyncObj would
@@ -46,20 +46,20 @@ def align_journal(journal: NodeJournal, held: LastEntries) -> None:
     """
     if not len(journal):
         return
-    at = held.previous[1] - journal[0][1]
-    if at > 0 and journal[at : at + 2] == list(held):
+    at = snapshot_end.previous[1] - journal[0][1]
+    if at > 0 and journal[at : at + 2] == list(snapshot_end):
         journal.deleteEntriesTo(at)
 
 
-def _check(folder: Path, journal: NodeJournal, held: LastEntries | None) -> None:
+def _check_no_gap(folder: Path, journal: NodeJournal, snapshot_end: LastEntries | None) -> None:
     """Raise DamagedError when journal, snapshot and ``meta.json`` leave a gap between them."""
     path = folder / JOURNAL
-    upto = held.last[1] if held is not None else 1  # the entry that every log begins with
+    upto = snapshot_end.last[1] if snapshot_end is not None else 1  # the entry that every log begins with
     if len(journal):
         first = journal[0][1]
-        if held is None and first > 1:
+        if snapshot_end is None and first > 1:
             raise DamagedError(folder / SNAPSHOT, f"it is missing, and the journal begins with entry {first}")
-        if held is not None and first > held.previous[1]:
+        if snapshot_end is not None and first > snapshot_end.previous[1]:
             raise DamagedError(folder / SNAPSHOT, f"it ends with entry {upto}, and the journal begins with {first}")
         upto = max(upto, journal[-1][1])
         newest = max(term for _, _, term in journal[:])
@@ -67,7 +67,7 @@ def _check(folder: Path, journal: NodeJournal, held: LastEntries | None) -> None
             raise DamagedError(
                 folder / META, f"it says term {journal.getCurrentTerm()}, and the journal has entries of term {newest}"
             )
-    elif held is None and journal.getCurrentTerm():
+    elif snapshot_end is None and journal.getCurrentTerm():
         raise DamagedError(path, f"it has no entry, and the node has been in term {journal.getCurrentTerm()}")
     if upto < journal.stored_commit:
         raise DamagedError(path, f"it ends with entry {upto}, and entry {journal.stored_commit} was committed here")

@@ -12,14 +12,14 @@ BLOB_BYTES = 64 * 1024
 """Values of at least this many bytes (UTF-8) are treated as Confman's blobs."""
 
 
-class Namespace(NamedTuple):
+class StoredNamespace(NamedTuple):
     description: str | None
     owner: str
     created_at: str
     """In the form that reads return: with milliseconds and offset."""
 
 
-class Entry(NamedTuple):
+class StoredEntry(NamedTuple):
     value: str
     type: str
     version: int
@@ -48,8 +48,8 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
 
     def __init__(self) -> None:
         super().__init__()
-        self._namespaces: dict[str, Namespace] = {}
-        self._entries: dict[tuple[str, str], Entry] = {}
+        self._namespaces: dict[str, StoredNamespace] = {}
+        self._entries: dict[tuple[str, str], StoredEntry] = {}
         """In the order in which the keys were created."""
         self._keys: dict[str, dict[str, None]] = {}
         """The keys of each namespace, so that listing or deleting one doesn't walk them all."""
@@ -65,7 +65,7 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
 
     def _put_namespace(self, path: str, description: str | None, owner: str, at: str) -> bool:
         old = self._namespaces.get(path)
-        self._namespaces[path] = Namespace(description, owner, old.created_at if old else at)
+        self._namespaces[path] = StoredNamespace(description, owner, old.created_at if old else at)
         return True
 
     def _delete_namespace(self, path: str) -> bool:
@@ -77,7 +77,7 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
 
     def _put_entry(self, namespace: str, key: str, value: str, type_: str, at: str, by: str) -> bool:
         old = self._entries.get((namespace, key))
-        self._entries[namespace, key] = Entry(value, type_, old.version + 1 if old else 1, at, by)
+        self._entries[namespace, key] = StoredEntry(value, type_, old.version + 1 if old else 1, at, by)
         self.characters += len(value) - (len(old.value) if old else 0)
         if old is None:
             self._keys.setdefault(namespace, {})[key] = None
@@ -103,22 +103,22 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
 
     # -- reads
 
-    def namespace(self, path: str) -> Namespace | None:
+    def namespace(self, path: str) -> StoredNamespace | None:
         return self._namespaces.get(path)
 
-    def namespaces(self) -> list[tuple[str, Namespace]]:
+    def namespaces(self) -> list[tuple[str, StoredNamespace]]:
         return list(self._namespaces.items())
 
-    def entry(self, namespace: str, key: str) -> Entry | None:
+    def entry(self, namespace: str, key: str) -> StoredEntry | None:
         return self._entries.get((namespace, key))
 
-    def entries_of(self, namespace: str) -> list[tuple[str, Entry]]:
+    def entries_of(self, namespace: str) -> list[tuple[str, StoredEntry]]:
         """Return a namespace's entries, with overwritten keys last, as in Confman's recorded responses."""
         found = [(key, self._entries[namespace, key]) for key in self._keys.get(namespace, ())]
         found.sort(key=lambda pair: pair[1].version)
         return found
 
-    def entries(self) -> list[tuple[str, str, Entry]]:
+    def entries(self) -> list[tuple[str, str, StoredEntry]]:
         return [(namespace, key, entry) for (namespace, key), entry in self._entries.items()]
 
     # -- snapshots
@@ -126,14 +126,14 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
     def __len__(self) -> int:
         return len(self._entries)
 
-    def rows(self) -> tuple[list[tuple[Any, ...]], list[tuple[tuple[str, str], Entry]]]:
+    def rows(self) -> tuple[list[tuple[Any, ...]], list[tuple[tuple[str, str], StoredEntry]]]:
         """Return the state for a snapshot: a row for each namespace, and the immutable entries."""
         return [(path, *namespace) for path, namespace in self._namespaces.items()], list(self._entries.items())
 
     def load(self, namespaces: Iterable[tuple[Any, ...]], entries: Iterable[tuple[Any, ...]]) -> None:
         """Replace the whole state with a snapshot's rows. If reading the rows raises, nothing is replaced."""
-        loaded = {(namespace, key): Entry(*rest) for namespace, key, *rest in entries}
-        self._namespaces = {path: Namespace(*rest) for path, *rest in namespaces}
+        loaded = {(namespace, key): StoredEntry(*rest) for namespace, key, *rest in entries}
+        self._namespaces = {path: StoredNamespace(*rest) for path, *rest in namespaces}
         self._entries = loaded
         self._keys = {}
         self.characters = 0

@@ -11,13 +11,13 @@ from typing import Literal
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.demo.datafolder import DataFolder
 from confman_tui.demo.node_contract import Heal, Impair, Isolate, NodeCommand, NodeOptions, Partition
-from confman_tui.demo.processes import Node, Processes
+from confman_tui.demo.processes import NodeProcess, ProcessCluster
 from confman_tui.faults.control import FaultRefusedError
 
 COMPACT_AFTER = 10_000
 
 
-class DemoCluster(Processes):
+class DemoCluster(ProcessCluster):
     """A `DemoControl` whose nodes serve Confman's API on loopback. Raises UsageError for a wrong argument.
 
     There are 1 to 9 ``nodes``, each with an HTTP port: "auto" picks free ``ports``, None picks 6100, 6200 and so on. An
@@ -43,12 +43,12 @@ class DemoCluster(Processes):
         self._heartbeat_ms = heartbeat_ms
         self._rtt_ms = rtt_ms
 
-    def _launch(self, node: Node, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
+    def _launch(self, node: NodeProcess, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
         urls = {each.name: each.url for each in self._nodes.values()}
         options = NodeOptions(node.name, urls, self._election_timeout_ms, self._compact_after, first, self.fsync)
         options = replace(options, heartbeat_ms=self._heartbeat_ms, rtt_ms=self._rtt_ms)
         arguments = (node.name, str(node.folder))
-        process = start("confman_tui.demo.node", *arguments, output=log, own_session=True, inherit=folder.kept_open)
+        process = start("confman_tui.demo.node", *arguments, output=log, own_session=True, inherit=folder.inherited_fds)
         with contextlib.suppress(OSError):  # it has already ended, which `wait_ready` will notice
             process.send(options)
         return process
@@ -83,7 +83,7 @@ class DemoCluster(Processes):
         if len(self._ports) == 1 and not isinstance(command, Heal):
             raise FaultRefusedError(f"{node} is the only node: there is nothing to isolate it from.")
         with self._lock:
-            process, found = self._running(node), self._find(node)
+            process, found = self._running_process(node), self._find(node)
             if found.paused:
                 raise FaultRefusedError(f"{node} is paused and can't take commands; resume it first.")
             try:

@@ -10,10 +10,10 @@ from __future__ import annotations
 from confman_tui.demo.log_matching import Message
 
 
-def newer(term: int) -> Message:
+def newer_term_response(term: int) -> Message:
     return {"type": "newer_term", "term": term}
 
 
-def hopeless_candidate(term: int) -> Message:
+def step_down_message(term: int) -> Message:
     """Return a vote request with an empty log: PySyncObj adopts its term and steps down, but grants no vote."""
     return {"type": "request_vote", "term": term, "last_log_term": -1, "last_log_index": 0}

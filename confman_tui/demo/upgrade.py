@@ -12,34 +12,34 @@ from pathlib import Path
 
 from confman_tui.demo import disk
 
-_UPGRADED = ".upgraded"
+_NEW_FILE_SUFFIX = ".upgraded"
 
 
 def prepare(nodes: Sequence[Path]) -> None:
     """Write the new files beside the old ones. Raises DamagedError or OSError, leaving the folders as before."""
     from confman_tui.demo import format_1  # slow to import, and hardly ever needed
 
-    _drop(nodes)
+    _remove_new_files(nodes)
     try:
         for node in filter(Path.is_dir, nodes):
-            format_1.rewrite(node, lambda file: file.with_name(file.name + _UPGRADED))
+            format_1.rewrite(node, lambda file: file.with_name(file.name + _NEW_FILE_SUFFIX))
             disk.sync_folder(node)
     except BaseException:
-        _drop(nodes)
+        _remove_new_files(nodes)
         raise
 
 
 def finish(nodes: Sequence[Path]) -> None:
     """Replace the old files by those that `prepare` wrote; does nothing where that is done. Raises OSError."""
     for node in nodes:
-        fresh = list(node.glob(f"*{_UPGRADED}"))
+        fresh = list(node.glob(f"*{_NEW_FILE_SUFFIX}"))
         for file in fresh:
-            file.replace(file.with_name(file.name.removesuffix(_UPGRADED)))
+            file.replace(file.with_name(file.name.removesuffix(_NEW_FILE_SUFFIX)))
         if fresh:
             disk.sync_folder(node)
 
 
-def _drop(nodes: Sequence[Path]) -> None:
+def _remove_new_files(nodes: Sequence[Path]) -> None:
     for node in nodes:
-        for file in node.glob(f"*{_UPGRADED}"):
+        for file in node.glob(f"*{_NEW_FILE_SUFFIX}"):
             file.unlink()

@@ -10,7 +10,7 @@ from math import inf
 from confman_tui.core.errors import UsageError
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
-from confman_tui.faults.local_process import hidden_secrets
+from confman_tui.faults.local_process import redact_secrets
 from confman_tui.settings.fault_kinds import ROLLING_RESTART, UNDONE_BY, FaultKind, drill_kind
 from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.fault_schedule import ALL, FaultStep, Schedule
@@ -63,12 +63,12 @@ def schedule_commands(
 
 def _template(means: FaultMeans, kind: FaultKind) -> str:
     """Return the line for a node that is not known yet, with its placeholders left in."""
-    if why := means.why_not(kind):
+    if why := means.why_unsupported(kind):
         return f"# no {kind}: {why}"
-    return shlex.join(hidden_secrets(means.template(kind))) if kind in means.commands else f"{kind} that node"
+    return shlex.join(redact_secrets(means.template(kind))) if kind in means.commands else f"{kind} that node"
 
 
-def unconfirmed(what: str, lines: Sequence[str], flags: str = "--yes") -> UsageError:
+def confirmation_required_error(what: str, lines: Sequence[str], flags: str = "--yes") -> UsageError:
     """Make the error that shows the commands of ``what`` instead of running them."""
     listed = "".join(f"  {line}\n" for line in lines)
     return UsageError(f"nothing was done yet. {what} would run, in this order:\n{listed}Add {flags} if that is right")

@@ -7,7 +7,7 @@ from typing import NamedTuple, Protocol
 
 from confman_tui.cluster.fault_command import FaultCommand
 
-LINKS_ARE_OTHERS = "isolating nodes and impairing their links is possible on the demo cluster only (--demo)"
+LINK_FAULTS_DEMO_ONLY = "isolating nodes and impairing their links is possible on the demo cluster only (--demo)"
 
 
 class FaultRefusedError(Exception):
@@ -60,16 +60,16 @@ class NodeControl(Protocol):
         """Optionally do the slow preparations for a fault that is due in a second or two. Never raises."""
 
 
-class WithoutLinks:
+class RefusesLinkFaults:
     """A `NodeControl` mixin that refuses all faults on Raft links."""
 
     def isolate(self, node: str) -> FaultCommand | None:
-        raise FaultRefusedError(LINKS_ARE_OTHERS)
+        raise FaultRefusedError(LINK_FAULTS_DEMO_ONLY)
 
     mute = deafen = heal = isolate
 
     def slow(self, node: str, amount: float) -> FaultCommand | None:
-        raise FaultRefusedError(LINKS_ARE_OTHERS)
+        raise FaultRefusedError(LINK_FAULTS_DEMO_ONLY)
 
     lose = slow
 
@@ -78,8 +78,8 @@ class EndedNode(NamedTuple):
     """A node, by base URL, whose process has exited by itself."""
 
     node: str
-    word: str
-    sentence: str
+    short_reason: str
+    explanation: str
     """The full reason, and what the user can do."""
 
 

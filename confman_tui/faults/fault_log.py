@@ -8,14 +8,22 @@ from collections.abc import Iterator
 from confman_tui.cluster.attribution import SLACK_S
 from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.health.tracker import HealthTracker
-from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState, Poll
-from confman_tui.faults.lifecycle import Change, FaultCycle, Limits
-from confman_tui.settings.fault_kinds import AWAY, ENDS_PROCESS, LINKS, ONE_WAY, PARTIAL, UNDONE_BY, FaultKind
+from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState, Poll
+from confman_tui.faults.lifecycle import FaultCycle, FaultTimeLimits, FaultTransition
+from confman_tui.settings.fault_kinds import (
+    ENDS_PROCESS,
+    LINK_FAULTS,
+    ONE_WAY,
+    PARTIAL,
+    REMOVES_NODE,
+    UNDONE_BY,
+    FaultKind,
+)
 from confman_tui.systems.vitals import HealthLimits
 
 BY_OTHERS = "someone else"
 """`Fault.by` of an undo by a supervisor such as systemd, or by an operator."""
-_RETURN_DISTURBS_S = 5.0
+_REJOIN_DISTURBS_S = 5.0
 """For this long, a node that came back may start an election with its higher term."""
 _DOWN_AFTER_S = 2.0
 _DEAF = (FaultKind.ISOLATE, FaultKind.DEAFEN)
@@ -27,23 +35,23 @@ class FaultLog:
     def __init__(
         self,
         view: ClusterView,
-        limits: Limits | None = None,
+        limits: FaultTimeLimits | None = None,
         *,
         links_in_process: bool = True,
         health: HealthTracker | None = None,
     ) -> None:
         """``links_in_process``: whether link faults end with a node's process, as on the demo cluster."""
         self.health = health or HealthTracker(HealthLimits())
-        self.health.cut_links = lambda: [(one.node, one.fault.peer) for one in self.open() if one.fault.peer]
+        self.health.cut_links = lambda: [(one.node, one.fault.peer) for one in self.unrecovered() if one.fault.peer]
         self.view = view
         self.cycles: list[FaultCycle] = []
         self.requests: list[Fault] = []
         """Every fault and undo that was requested."""
-        self._limits = limits or Limits()
+        self._limits = limits or FaultTimeLimits()
         self._links_in_process = links_in_process
         self._watched: list[FaultCycle] = []
-        self._changes: deque[tuple[FaultCycle, Change]] = deque()
-        self._commit_index = 0
+        self._changes: deque[tuple[FaultCycle, FaultTransition]] = deque()
+        self._leader_commit_index = 0
         self._applied_index: dict[str, int] = {}
         self._blamed: set[FaultCycle] = set()
 
@@ -51,15 +59,15 @@ class FaultLog:
         """Record a fault or an undo; ``problem``: why the undo could not even be started."""
         if not problem:
             self.requests.append(request)
-        for cycle in self.standing(request.node):
+        for cycle in self.awaiting_undo(request.node):
             kind = cycle.fault.kind
             new_process = request.kind is FaultKind.RESTART or (request.kind is FaultKind.KILL and not request.command)
-            superseded = new_process and (self._links_in_process or kind not in LINKS)
+            superseded = new_process and (self._links_in_process or kind not in LINK_FAULTS)
             if superseded or UNDONE_BY[kind] is request.kind:
                 self._changes.extend((cycle, change) for change in cycle.undo_requested(request, problem))
         if request.kind in UNDONE_BY:
             node = request.node
-            votes = bool(self.view.membership.votes([node])) or any(one.was_voter for one in self.open(node))
+            votes = bool(self.view.membership.votes([node])) or any(one.was_voter for one in self.unrecovered(node))
             self.cycles.append(FaultCycle(request, self._limits, self.view.leader == node, votes))
             self._watched = [*(one for one in self._watched if one.open or one.node != node), self.cycles[-1]]
 
@@ -70,38 +78,40 @@ class FaultLog:
         if vitals.applied_index is not None:
             self._applied_index[poll.node] = vitals.applied_index
         if poll.node == self.view.write_endpoint:
-            self._commit_index = vitals.commit_index or 0
+            self._leader_commit_index = vitals.commit_index or 0
 
     def observe(self, view: ClusterView) -> None:
         """Advance all life cycles by the view after a poll."""
         self.view = view
         if not self._watched:
             return
-        held = {cycle.node for cycle in self.open() if cycle.ended_at is None and cycle.fault.kind in AWAY}
+        held = {
+            cycle.node for cycle in self.unrecovered() if cycle.ended_at is None and cycle.fault.kind in REMOVES_NODE
+        }
         for cycle in self._watched:
-            leaderless = bool(held) and view.leader is None and cycle.node in view.answering
+            leaderless = bool(held) and view.leader is None and cycle.node in view.responding
             cycle.blocked = cycle.ended_at is not None and (not held.isdisjoint(cycle.fault.nodes) or leaderless)
-            if cycle.ended_at is None or cycle.node not in view.answering:
-                cycle.missed_index = self._commit_index
+            if cycle.ended_at is None or cycle.node not in view.responding:
+                cycle.missed_index = self._leader_commit_index
             lagging = self._applied_index.get(cycle.node, cycle.missed_index) < cycle.missed_index
             self._changes.extend((cycle, change) for change in cycle.observe(view, lagging))
-        self._watched = [cycle for cycle in self._watched if cycle.watched(view.at)]
+        self._watched = [cycle for cycle in self._watched if cycle.needs_observation(view.at)]
 
-    def take_changes(self) -> Iterator[tuple[FaultCycle, Change]]:
+    def take_changes(self) -> Iterator[tuple[FaultCycle, FaultTransition]]:
         """Yield and remove the queued changes, in order."""
         while self._changes:
             yield self._changes.popleft()
 
-    def open(self, node: str | None = None) -> list[FaultCycle]:
+    def unrecovered(self, node: str | None = None) -> list[FaultCycle]:
         return [cycle for cycle in self._watched if cycle.open and node in (None, cycle.node)]
 
-    def standing(self, node: str | None = None) -> list[FaultCycle]:
-        return [cycle for cycle in self.open(node) if cycle.standing]
+    def awaiting_undo(self, node: str | None = None) -> list[FaultCycle]:
+        return [cycle for cycle in self.unrecovered(node) if cycle.needs_undo]
 
     def unconfirmed(self) -> list[FaultCycle]:
         """Return the kills and stops whose command succeeded without a visible effect yet: the process may still
         end."""
-        return [cycle for cycle in self._watched if cycle.problem and cycle.watched(self.view.at)]
+        return [cycle for cycle in self._watched if cycle.problem and cycle.needs_observation(self.view.at)]
 
     def down(self) -> list[str]:
         """Return the nodes that are down without an injected fault. One late poll is not enough."""
@@ -109,7 +119,7 @@ class FaultLog:
         return [
             node.node
             for node in view.present
-            if node.state in NO_ANSWER_STATES and not self.open(node.node)
+            if node.state in NO_RESPONSE_STATES and not self.unrecovered(node.node)
             if node.state is NodeState.REFUSED or view.at - (node.since or view.at) >= _DOWN_AFTER_S
         ]
 
@@ -123,19 +133,21 @@ class FaultLog:
         found: list[Fault] = []
         for cycle in self.cycles:
             if cycle.effect_at is not None:
-                found += filter(None, (cycle.observed, early_return(cycle), cycle.undo if cycle.undo_applied else None))
+                found += filter(
+                    None, (cycle.observed, external_undo(cycle), cycle.undo if cycle.undo_applied else None)
+                )
         return sorted(dict.fromkeys(found), key=lambda fault: fault.at)
 
     # -- InjectedFaults
 
     @property
     def isolated(self) -> frozenset[str]:
-        return frozenset(cycle.node for cycle in self.standing() if cycle.fault.kind in _DEAF)
+        return frozenset(cycle.node for cycle in self.awaiting_undo() if cycle.fault.kind in _DEAF)
 
     def blame(self, old_leader: str, lost: float) -> Fault | None:
         active = [cycle for cycle in self.cycles if _in_effect(cycle, lost)]
         suspects = [cycle for cycle in active if old_leader in cycle.fault.nodes and cycle not in self._blamed]
-        away = [cycle for cycle in active if cycle.fault.kind in AWAY]
+        away = [cycle for cycle in active if cycle.fault.kind in REMOVES_NODE]
         membership = self.view.membership
         if not suspects and len(membership.voters) - membership.votes(one.node for one in away) < membership.quorum:
             suspects = [cycle for cycle in away[-1:] if cycle not in self._blamed]
@@ -147,14 +159,14 @@ class FaultLog:
     def suspect(self, lost: float) -> str:
         for cycle in reversed(self.cycles):
             kind, ended = cycle.fault.kind, cycle.ended_at
-            if not cycle.problem and ended is not None and 0.0 <= lost - ended < _RETURN_DISTURBS_S:
+            if not cycle.problem and ended is not None and 0.0 <= lost - ended < _REJOIN_DISTURBS_S:
                 return f"this program had ended the {kind} of a node {lost - ended:.1f} s before"
             if kind in (*ONE_WAY, *PARTIAL) and _in_effect(cycle, lost):
                 return f"this program was disturbing a node's links ({kind})"
         return ""
 
 
-def early_return(cycle: FaultCycle) -> Fault | None:
+def external_undo(cycle: FaultCycle) -> Fault | None:
     """Return the restart or resume by someone else that ended a fault, if any."""
     at = cycle.returned_early_at
     return None if at is None else Fault(UNDONE_BY[cycle.fault.kind], cycle.node, at, BY_OTHERS)

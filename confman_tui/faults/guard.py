@@ -20,7 +20,7 @@ from confman_tui.core.child_process.pipes import incoming
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.secret_variables import SECRET_VARIABLES
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.local_process import hidden_secrets
+from confman_tui.faults.local_process import redact_secrets
 from confman_tui.settings.fault_kinds import FaultKind
 
 MODULE = "confman_tui.faults.guard_process"
@@ -69,7 +69,7 @@ class Done(msgspec.Struct, frozen=True, tag=True):
     """The failure, as text that follows "the command"; empty on success."""
 
 
-class StillStands(msgspec.Struct, frozen=True, tag=True):
+class UndoFailed(msgspec.Struct, frozen=True, tag=True):
     """The guard's report that it could not undo the fault of ``task`` at exit."""
 
     task: Task
@@ -79,7 +79,7 @@ class StillStands(msgspec.Struct, frozen=True, tag=True):
     def sentence(self) -> str:
         """The warning for the user, with the command that ends the fault."""
         state = "paused" if self.task.lasting is FaultKind.PAUSE else "isolated"
-        way = f". Run it yourself: {shlex.join(hidden_secrets(self.task.undo.words))}" if self.task.undo.words else ""
+        way = f". Run it yourself: {shlex.join(redact_secrets(self.task.undo.words))}" if self.task.undo.words else ""
         return f"{self.task.node} may still be {state}: the command that ends that {self.problem}{way}"
 
 
@@ -95,10 +95,10 @@ class Guard:
         self._process: ChildProcess | None = None
         self._listener = threading.Thread()
         self._tasks: dict[int, tuple[Task, Future[str]]] = {}
-        self._standing: dict[tuple[str, FaultKind], Task] = {}
+        self._lasting_faults: dict[tuple[str, FaultKind], Task] = {}
         """For the next guard, if this one is killed."""
-        self._left: list[StillStands] = []
-        self._last = 0
+        self._failed_undos: list[UndoFailed] = []
+        self._last_task_number = 0
         self._lock = threading.RLock()
 
     @property
@@ -123,30 +123,30 @@ class Guard:
                 os.close(terminal)
             self._listener = threading.Thread(target=self._listen, args=(process,), name="fault guard", daemon=True)
             self._listener.start()
-            for task in tuple(self._standing.values()):
-                self.do(Task(task.node, lasting=task.lasting, undo=task.undo))
+            for task in tuple(self._lasting_faults.values()):
+                self.submit(Task(task.node, lasting=task.lasting, undo=task.undo))
 
-    def do(self, task: Task) -> Future[str]:
+    def submit(self, task: Task) -> Future[str]:
         """Send a task to the guard; the future gets `Done.problem`. Raises FaultRefusedError without a guard."""
         with self._lock:
             self.start()
             assert self._process is not None
-            self._last += 1
-            task = msgspec.structs.replace(task, number=self._last)
+            self._last_task_number += 1
+            task = msgspec.structs.replace(task, number=self._last_task_number)
             answer: Future[str] = Future()
             self._tasks[task.number] = task, answer
             if task.lasting is not None:
-                self._standing[task.node, task.lasting] = task
+                self._lasting_faults[task.node, task.lasting] = task
             try:
                 self._process.send(task)
             except OSError as error:
                 raise FaultRefusedError("nothing was done: the guard that would undo it has ended") from error
             return answer
 
-    def close(self) -> tuple[StillStands, ...]:
+    def close(self) -> tuple[UndoFailed, ...]:
         """End the guard, wait until it has undone the remaining faults, and return the failures."""
         with self._lock:
-            if self._standing:
+            if self._lasting_faults:
                 with suppress(FaultRefusedError):
                     self.start()
             process, self._process = self._process, None
@@ -155,18 +155,18 @@ class Guard:
         process.close_input()
         self._listener.join(ENDS_WITHIN_S)
         process.end(1.0)
-        return tuple(self._left)
+        return tuple(self._failed_undos)
 
     def _listen(self, process: ChildProcess) -> None:
         assert process.stdout is not None
         with suppress(OSError, ValueError):
-            for message in incoming(process.stdout.fileno(), Done | StillStands):
-                if isinstance(message, StillStands):
-                    self._left.append(message)
+            for message in incoming(process.stdout.fileno(), Done | UndoFailed):
+                if isinstance(message, UndoFailed):
+                    self._failed_undos.append(message)
                     continue
                 task, answer = self._tasks.pop(message.number)
                 if task.ends is not None and not message.problem:
-                    self._standing.pop((task.node, task.ends), None)
+                    self._lasting_faults.pop((task.node, task.ends), None)
                 answer.set_result(message.problem)
         while self._tasks:
             self._tasks.popitem()[1][1].set_result("was lost with the guard that ran it")

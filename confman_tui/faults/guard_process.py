@@ -22,23 +22,23 @@ import psutil
 
 from confman_tui.core.child_process.inside import STDIN, STDOUT
 from confman_tui.core.child_process.pipes import incoming, send
-from confman_tui.faults.guard import Begin, Done, StillStands, Task, Undo
+from confman_tui.faults.guard import Begin, Done, Task, Undo, UndoFailed
 from confman_tui.settings.fault_kinds import FaultKind
 
-LIMIT_S = 30.0
-LAST_LIMIT_S = 5.0
-LAST_TRIES = 3
+COMMAND_TIMEOUT_S = 30.0
+COMMAND_TIMEOUT_AT_EXIT_S = 5.0
+UNDO_ATTEMPTS_AT_EXIT = 3
 _CREATED_WITHIN_S = 2.0
 """Two processes may compute different creation times if the clock was changed. A stray SIGCONT is harmless."""
-_SHOWN = 200
+_MAX_OUTPUT_CHARS = 200
 
 
 class _Node:
     """One node's commands, one after another, and the lasting faults that they have caused."""
 
     def __init__(self) -> None:
-        self.turns = ThreadPoolExecutor(1)
-        self.standing: dict[FaultKind, Task] = {}
+        self.executor = ThreadPoolExecutor(1)
+        self.lasting_faults: dict[FaultKind, Task] = {}
 
 
 class GuardProcess:
@@ -51,23 +51,23 @@ class GuardProcess:
         self._ending = threading.Event()
         self._sending = threading.Lock()
 
-    def live(self) -> None:
+    def serve(self) -> None:
         """Run tasks until standard input ends, then undo the remaining faults."""
         for message in incoming(STDIN, Begin | Task):
             if isinstance(message, Task):
                 node = self._nodes[message.node]
-                node.turns.submit(self._do, node, message)
+                node.executor.submit(self._do, node, message)
                 continue
             os.environb.clear()
             for key, text in message.environment.items():
                 os.environb[key.encode("latin-1")] = text.encode("latin-1")
         self._ending.set()
         for node in self._nodes.values():
-            node.turns.submit(self._undo_all, node)
+            node.executor.submit(self._undo_all, node)
         for node in self._nodes.values():
-            node.turns.shutdown()
+            node.executor.shutdown()
 
-    def _report(self, message: Done | StillStands) -> bool:
+    def _report(self, message: Done | UndoFailed) -> bool:
         """Send a message to the program; return False if it is gone."""
         with self._sending, suppress(OSError):
             send(STDOUT, message)
@@ -79,30 +79,32 @@ class GuardProcess:
             if self._ending.is_set():
                 return
             # before it runs, since it may have its effect and never return
-            node.standing[task.lasting] = task
+            node.lasting_faults[task.lasting] = task
         if task.log:
             # later tasks don't wait for a command that goes on with the node that it has started
-            threading.Thread(target=lambda: self._answer(task, self._run(task.words, task.log)), daemon=True).start()
+            threading.Thread(
+                target=lambda: self._report_done(task, self._run(task.words, task.log)), daemon=True
+            ).start()
             return
         problem = self._run(task.words) if task.words else ""
         if not problem and task.ends is not None:
-            node.standing.pop(task.ends, None)
-        self._answer(task, problem)
+            node.lasting_faults.pop(task.ends, None)
+        self._report_done(task, problem)
 
-    def _answer(self, task: Task, problem: str) -> None:
+    def _report_done(self, task: Task, problem: str) -> None:
         self._report(Done(task.number, problem))
 
-    def _run(self, words: Sequence[str], log: str = "") -> str:
+    def _run(self, argv: Sequence[str], log: str = "") -> str:
         """Run a command in a session of its own. Returns what went wrong; empty if it succeeded."""
         began = monotonic()
         try:
-            with open(log, "ab+", opener=_private) if log else tempfile.TemporaryFile() as output:
+            with open(log, "ab+", opener=_open_private) if log else tempfile.TemporaryFile() as output:
                 process = subprocess.Popen(
-                    words, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True
+                    argv, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True
                 )
                 while process.poll() is None:
                     took = monotonic() - began
-                    if not log and took >= (LAST_LIMIT_S if self._ending.is_set() else LIMIT_S):
+                    if not log and took >= (COMMAND_TIMEOUT_AT_EXIT_S if self._ending.is_set() else COMMAND_TIMEOUT_S):
                         with suppress(ProcessLookupError, PermissionError):
                             os.killpg(process.pid, signal.SIGKILL)
                         process.wait()
@@ -113,16 +115,16 @@ class GuardProcess:
                 how = f"ended with code {code}" if code > 0 else f"was ended by signal {-code}"
                 return how + _last_line(output) if code else ""
         except (OSError, ValueError) as error:
-            return f"can't be run: {words[0]}: {getattr(error, 'strerror', None) or error}"
+            return f"can't be run: {argv[0]}: {getattr(error, 'strerror', None) or error}"
 
     def _undo_all(self, node: _Node) -> None:
-        for task in node.standing.values():
-            for tried in range(LAST_TRIES):
+        for task in node.lasting_faults.values():
+            for tried in range(UNDO_ATTEMPTS_AT_EXIT):
                 sleep(float(tried > 0))
                 if not (problem := self._undo(task.undo)):
                     break
             else:
-                left = StillStands(task, problem)
+                left = UndoFailed(task, problem)
                 if not self._report(left):
                     with suppress(OSError):
                         os.write(self._terminal, f"\r\nconfman-tui: {left.sentence}\r\n".encode())
@@ -136,7 +138,7 @@ class GuardProcess:
         return ""
 
 
-def _private(path: str, flags: int) -> int:
+def _open_private(path: str, flags: int) -> int:
     return os.open(path, flags, 0o600)
 
 
@@ -146,11 +148,11 @@ def _last_line(output: IO[bytes]) -> str:
     output.seek(max(0, end - 4096))
     lines = output.read().decode("utf-8", "replace").split("\n")
     last = next((line.strip() for line in reversed(lines) if line.strip()), "")
-    return f": {''.join(char if char.isprintable() else '?' for char in last[:_SHOWN])}" if last else ""
+    return f": {''.join(char if char.isprintable() else '?' for char in last[:_MAX_OUTPUT_CHARS])}" if last else ""
 
 
 if __name__ == "__main__":
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGTSTP):
         # a handler and not SIG_IGN, which the commands would inherit
         signal.signal(number, lambda *_: None)
-    GuardProcess(int(sys.argv[2])).live()
+    GuardProcess(int(sys.argv[2])).serve()

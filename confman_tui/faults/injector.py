@@ -15,14 +15,14 @@ from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.settings.fault_kinds import (
-    AWAY,
-    DONE,
+    DEFAULT_DELAY_S,
+    DEFAULT_LOSS_SHARE,
+    DEGRADES_LINKS,
     ENDS_PROCESS,
+    PAST_TENSE,
+    REMOVES_NODE,
     UNDONE_BY,
-    USUAL_DELAY_S,
-    USUAL_LOSS,
-    WORSE_LINKS,
-    done_words,
+    format_fault,
 )
 from confman_tui.settings.fault_means import FaultMeans
 
@@ -71,22 +71,22 @@ class FaultInjector:
         self._clock = clock
         self._lock = RLock()
 
-    def name(self, node: str) -> str:
+    def short_name(self, node: str) -> str:
         return short_names(self.log.view.membership.endpoints)[node]
 
-    def standing(self) -> tuple[Fault, ...]:
-        return tuple(cycle.fault for cycle in self.log.standing())
+    def active_faults(self) -> tuple[Fault, ...]:
+        return tuple(cycle.fault for cycle in self.log.awaiting_undo())
 
     def preview(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
         """Return what a fault would do; raises FaultRefusedError if it is impossible or not allowed."""
         with self._lock:
-            node, peer = self._ends(kind, node, peer)
+            node, peer = self._node_and_peer(kind, node, peer)
             self._check(kind, node, peer)
             hurts, risk = kind in UNDONE_BY, self.quorum_risk(kind, node, peer)
-            target = self._control.describe(node, kind, peer) if hurts else self.name(node)
-            effect = "Writes may fail" if kind in WORSE_LINKS else "No write will succeed"
+            target = self._control.describe(node, kind, peer) if hurts else self.short_name(node)
+            effect = "Writes may fail" if kind in DEGRADES_LINKS else "No write will succeed"
             warnings = [f"{effect} until a node is back: {risk}."] if risk else []
-            if kind in ENDS_PROCESS and (why := self.means.why_not(FaultKind.RESTART)):
+            if kind in ENDS_PROCESS and (why := self.means.why_unsupported(FaultKind.RESTART)):
                 warnings.append(f"This can't be undone from here: {why}.")
             if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.means.demo:
                 warnings.append(_HANGING_CLIENTS)
@@ -103,36 +103,36 @@ class FaultInjector:
         """Return why the fault may leave no quorum; empty if safe. A partition is safe if one end can be spared."""
         if kind is not FaultKind.PARTITION:
             return quorum_risk(self.log, kind, node)
-        risks = [quorum_risk(self.log, FaultKind.ISOLATE, end) for end in self._ends(kind, node, peer) if end]
+        risks = [quorum_risk(self.log, FaultKind.ISOLATE, end) for end in self._node_and_peer(kind, node, peer) if end]
         return risks[0] if all(risks) else ""
 
-    def _ends(self, kind: FaultKind, node: str, peer: str) -> tuple[str, str]:
+    def _node_and_peer(self, kind: FaultKind, node: str, peer: str) -> tuple[str, str]:
         """Return the node that a fault is recorded for, and its peer. A partition without one gets a follower."""
         if kind is not FaultKind.PARTITION:
             return node, ""
         view = self.log.view
-        followers = (one for one in view.answering if one not in (node, view.leader) and view.membership.votes([one]))
+        followers = (one for one in view.responding if one not in (node, view.leader) and view.membership.votes([one]))
         peer = peer or next(followers, "")
         # Healing a node ends all its link faults, so the end without another fault is the better owner.
-        swap = self.means.demo and peer and self.log.standing(node) and not self.log.standing(peer)
+        swap = self.means.demo and peer and self.log.awaiting_undo(node) and not self.log.awaiting_undo(peer)
         return (peer, node) if swap else (node, peer)
 
     def command(self, kind: FaultKind, node: str, process: str = "", peer: str = "") -> str:
         """Return the line of a confirmation for a fault or an undo; ``process``: the target of a signal."""
-        if why := self.means.why_not(kind):
+        if why := self.means.why_unsupported(kind):
             return f"# no {kind}: {why}"
         if kind in self.means.commands:
             return self._control.describe(node, kind, peer)
         if peer:
-            return done_words(kind, self.name(node), None, self.name(peer))
-        return f"{kind} {self.name(node)}" + f" ({process})" * bool(process)
+            return format_fault(kind, self.short_name(node), None, self.short_name(peer))
+        return f"{kind} {self.short_name(node)}" + f" ({process})" * bool(process)
 
     def check_commands(self, kind: FaultKind, node: str, peer: str = "") -> None:
         """Raise FaultRefusedError if the command for this fault or its undo is incomplete or could hit another node.
 
         Discovered members may share a host, and etcd's may share a name.
         """
-        peer = self._ends(kind, node, peer)[1]
+        peer = self._node_and_peer(kind, node, peer)[1]
         for action in (kind, UNDONE_BY[kind]):
             if action not in self.means.commands:
                 continue
@@ -152,7 +152,7 @@ class FaultInjector:
         for node in nodes:
             self._control.prepare(node)
 
-    def cause(
+    def inject(
         self,
         kind: FaultKind,
         node: str,
@@ -167,10 +167,10 @@ class FaultInjector:
         For ``by``, ``amount`` (None: the kind's default) and ``peer``, see `Fault`.
         """
         with self._lock:
-            node, peer = self._ends(kind, node, peer)
+            node, peer = self._node_and_peer(kind, node, peer)
             self._check(kind, node, peer)
             if keep_quorum and (risk := self.quorum_risk(kind, node, peer)):
-                raise FaultRefusedError(f"{self.name(node)} was not {DONE[kind]}: {risk}")
+                raise FaultRefusedError(f"{self.short_name(node)} was not {PAST_TENSE[kind]}: {risk}")
             try:
                 request = self._apply(kind, node, by, amount, peer)
             except FaultRefusedError as error:
@@ -193,11 +193,11 @@ class FaultInjector:
         failed: list[str] = []
         ended = self._ended()
         undoing = dict.fromkeys(
-            (UNDONE_BY[fault.kind], fault.node) for fault in self.standing() if fault.node not in ended
+            (UNDONE_BY[fault.kind], fault.node) for fault in self.active_faults() if fault.node not in ended
         )
         for kind, node in (*undoing, *((FaultKind.RESTART, node) for node in ended)):
             try:
-                done.append(self.cause(kind, node, by))
+                done.append(self.inject(kind, node, by))
             except FaultRefusedError as error:
                 failed.append(str(error))
         return tuple(done), tuple(failed)
@@ -205,10 +205,10 @@ class FaultInjector:
     def resume_all(self, by: str = "exit") -> tuple[Fault, ...]:
         """Resume every node that was paused here, at the end of the program. Other faults stay."""
         done = []
-        for fault in self.standing():
+        for fault in self.active_faults():
             if fault.kind is FaultKind.PAUSE:
                 with suppress(FaultRefusedError):  # its process is gone, so nothing is paused any more
-                    done.append(self.cause(FaultKind.RESUME, fault.node, by))
+                    done.append(self.inject(FaultKind.RESUME, fault.node, by))
         return tuple(done)
 
     def remedy(self, cycle: FaultCycle) -> str:
@@ -225,10 +225,10 @@ class FaultInjector:
     def _apply(self, kind: FaultKind, node: str, by: str, amount: float | None, peer: str = "") -> Fault:
         at = self._clock()
         if kind is FaultKind.SLOW:
-            amount = USUAL_DELAY_S if amount is None else amount
+            amount = DEFAULT_DELAY_S if amount is None else amount
             command = self._control.slow(node, amount)
         elif kind is FaultKind.LOSE:
-            amount = USUAL_LOSS if amount is None else amount
+            amount = DEFAULT_LOSS_SHARE if amount is None else amount
             command = self._control.lose(node, amount)
         elif kind is FaultKind.PARTITION:
             command = self._control.partition(node, peer)
@@ -241,7 +241,7 @@ class FaultInjector:
             # The signal was sent last: finding the process and starting the guard take a while.
             at = self._clock()
         if kind is FaultKind.HEAL:
-            peer = max((cycle.fault.peer for cycle in self.log.standing(node)), default="")
+            peer = max((cycle.fault.peer for cycle in self.log.awaiting_undo(node)), default="")
         fault = Fault(kind, node, at, by, amount, command, peer)
         self.log.record(fault)
         return fault
@@ -254,40 +254,40 @@ class FaultInjector:
                 raise FaultRefusedError(f"{who} is not in --nodes: add it, or use --discover")
             known = ", ".join(view.membership.endpoints)
             raise FaultRefusedError(f"{node} is not one of this cluster's nodes ({known})")
-        if why := self.means.why_not(kind):
-            raise FaultRefusedError(f"{self.name(node)}: {why}")
+        if why := self.means.why_unsupported(kind):
+            raise FaultRefusedError(f"{self.short_name(node)}: {why}")
         if why := self._why_no_fault(kind, node) if kind in UNDONE_BY else self._why_no_undo(kind, node):
-            raise FaultRefusedError(f"{self.name(node)} {why}")
-        if kind is FaultKind.PARTITION and (peer == node or peer not in view.answering):
-            raise FaultRefusedError(f"{self.name(node)} can only be partitioned from another node that is up")
-        if peer and any({node, peer} == set(fault.nodes) for fault in self.standing()):
-            raise FaultRefusedError(f"{self.name(node)} is partitioned from {self.name(peer)} already")
+            raise FaultRefusedError(f"{self.short_name(node)} {why}")
+        if kind is FaultKind.PARTITION and (peer == node or peer not in view.responding):
+            raise FaultRefusedError(f"{self.short_name(node)} can only be partitioned from another node that is up")
+        if peer and any({node, peer} == set(fault.nodes) for fault in self.active_faults()):
+            raise FaultRefusedError(f"{self.short_name(node)} is partitioned from {self.short_name(peer)} already")
         if kind in UNDONE_BY:
             self.check_commands(kind, node, peer)
 
     def _why_no_undo(self, kind: FaultKind, node: str) -> str:
-        cycles = [cycle for cycle in self.log.standing(node) if UNDONE_BY[cycle.fault.kind] is kind]
+        cycles = [cycle for cycle in self.log.awaiting_undo(node) if UNDONE_BY[cycle.fault.kind] is kind]
         if not all(cycle.can_undo for cycle in cycles):
-            return f"is still being {DONE[cycles[-1].fault.kind]}: try again in a moment"
+            return f"is still being {PAST_TENSE[cycles[-1].fault.kind]}: try again in a moment"
         if cycles or (kind is FaultKind.RESTART and node in self._ended()):
             return ""
-        hurt = next(DONE[fault] for fault, undo in UNDONE_BY.items() if undo is kind)
+        hurt = next(PAST_TENSE[fault] for fault, undo in UNDONE_BY.items() if undo is kind)
         return f"was not {hurt} from here, so there is nothing to undo"
 
     def _why_no_fault(self, kind: FaultKind, node: str) -> str:
-        for standing in (cycle.fault.kind for cycle in self.log.standing(node)):
+        for standing in (cycle.fault.kind for cycle in self.log.awaiting_undo(node)):
             if standing in ENDS_PROCESS:
-                return f"was {DONE[standing]} already: bring it back first"
+                return f"was {PAST_TENSE[standing]} already: bring it back first"
             if standing is kind:
-                return f"is {DONE[kind]} already" + ": name it as the second node" * (kind is FaultKind.PARTITION)
+                return f"is {PAST_TENSE[kind]} already" + ": name it as the second node" * (kind is FaultKind.PARTITION)
             if standing is FaultKind.PAUSE and kind is FaultKind.STOP:
                 return "is paused and can't shut down: resume it first"
-        away = {fault.node for fault in self.standing() if fault.kind in AWAY}
+        away = {fault.node for fault in self.active_faults() if fault.kind in REMOVES_NODE}
         if node in away:
             return ""
-        serving = set(self.log.view.answering) - away
+        serving = set(self.log.view.responding) - away
         if node not in serving:
             return "does not answer like a node of the cluster, so the process there is left alone"
-        if len(serving) == 1 and kind in AWAY:
+        if len(serving) == 1 and kind in REMOVES_NODE:
             return "is the last live node, and a cluster without any can't be measured"
         return ""

@@ -13,8 +13,8 @@ from enum import Enum, auto
 
 from confman_tui.cluster.caught_up import why_behind
 from confman_tui.cluster.elections import Fault
-from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState
-from confman_tui.settings.fault_kinds import ENDS_PROCESS, LINKS, FaultKind
+from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
+from confman_tui.settings.fault_kinds import ENDS_PROCESS, LINK_FAULTS, FaultKind
 
 EFFECT_WITHIN_S = 5.0
 """How long after its command has finished a fault may take to show."""
@@ -30,7 +30,7 @@ _SIGNAL_S = 0.1
 """How long a process may still respond after it was signalled."""
 
 
-class Change(Enum):
+class FaultTransition(Enum):
     """A step in a life cycle that users are told about."""
 
     FINISHED = auto()
@@ -43,7 +43,7 @@ class Change(Enum):
 
 
 @dataclass(frozen=True, slots=True)
-class Limits:
+class FaultTimeLimits:
     """The time limits for a fault's effect and recovery."""
 
     recovery_s: float = 30.0
@@ -57,7 +57,7 @@ class FaultCycle:
     """One fault on one node. Times are on the program's clock; None: not yet."""
 
     fault: Fault
-    limits: Limits = Limits()
+    limits: FaultTimeLimits = FaultTimeLimits()
     was_leader: bool = False
     was_voter: bool = True
     may_lose_quorum: bool = False
@@ -125,7 +125,7 @@ class FaultCycle:
         return self.recovered_at is None and not self.problem
 
     @property
-    def standing(self) -> bool:
+    def needs_undo(self) -> bool:
         """Whether the fault still has to be undone: for the first time, or again."""
         still_down = bool(self.overdue) and self._down_at is not None
         return self.open and (self.ended_at is None or bool(self.undo_problem) or still_down)
@@ -140,91 +140,98 @@ class FaultCycle:
         """Whether the node is on its way back and worth waiting for."""
         return self.open and self.ended_at is not None and not (self.overdue or self.blocked)
 
-    def undo_requested(self, undo: Fault, problem: str = "") -> Iterator[Change]:
+    def undo_requested(self, undo: Fault, problem: str = "") -> Iterator[FaultTransition]:
         """Record an attempt to undo the fault; ``problem``: why it failed at once."""
         if self.pending and (command := self.fault.command) is not None:
             if command.problem or self._unaffected or command.returned is None:
                 yield self._no_effect()
             else:
                 self.effect_at, self.confirmed_by = command.returned, "command"
-                yield Change.CONFIRMED
+                yield FaultTransition.CONFIRMED
         self.undo, self.undo_problem, self.overdue, self._waiting_since = undo, problem, "", undo.at
         self.undo_applied = undo.command is None and not problem
 
-    def observe(self, view: ClusterView, lagging: bool = False) -> Iterator[Change]:
+    def observe(self, view: ClusterView, lagging: bool = False) -> Iterator[FaultTransition]:
         """Advance by the view after a poll; ``lagging``: the node has not applied the entries that it missed."""
         command, node = self.fault.command, view.node(self.node)
         if self.finished_at is None and command is not None and command.returned is not None:
             self.finished_at = command.returned
-            yield Change.FINISHED
+            yield FaultTransition.FINISHED
         if self.ended_at is None:
             yield from self._observe_effect(view)
         if self.effect_at is None:
             return
         back = False
-        if node.state in NO_ANSWER_STATES:
+        if node.state in NO_RESPONSE_STATES:
             self._down_at = self._down_at or view.at
         elif self._down_at is not None:
-            self._down_at, back = None, self.fault.kind not in LINKS
+            self._down_at, back = None, self.fault.kind not in LINK_FAULTS
         if self.ended_at is None and self._runs_again(view):
             self.returned_early_at = self._waiting_since = view.at
-            yield Change.RETURNED_EARLY
+            yield FaultTransition.RETURNED_EARLY
         if self.ended_at is not None:
             yield from self._observe_undo(view, back)
             yield from self._observe_recovery(view, self.ended_at, lagging)
 
-    def watched(self, now: float) -> bool:
+    def needs_observation(self, now: float) -> bool:
         """Return whether further views can change anything."""
         late = self.fault.kind in ENDS_PROCESS and now - self.fault.at < _LATE_EFFECT_S
         succeeded = self.fault.command is not None and not self.fault.command.problem
         return self.open or (bool(self.problem) and late and succeeded)
 
-    def _observe_effect(self, view: ClusterView) -> Iterator[Change]:
+    def _observe_effect(self, view: ClusterView) -> Iterator[FaultTransition]:
         command, kind = self.fault.command, self.fault.kind
-        if self.confirmed_by != "polls" and (seen := self._effect_in(view)) is not None:
+        if self.confirmed_by != "polls" and (seen := self._effect_visible_since(view)) is not None:
             self.confirmed_by, self.problem = "polls", ""
             if command is not None:
                 self.effect_at = command.seen = max(seen, self.fault.at)
-                yield Change.CONFIRMED
+                yield FaultTransition.CONFIRMED
         if not self.pending or command is None or self.finished_at is None:
             return
         if self.fault.peer and not self.was_leader and not command.problem and view.leader not in self.fault.nodes:
             # Polls can't show a cut between two followers.
             self.effect_at, self.confirmed_by = self.finished_at, "command"
-            yield Change.CONFIRMED
+            yield FaultTransition.CONFIRMED
             return
-        shows_at = self.finished_at + _SIGNAL_S + self.limits.election_timeout_s * (kind in LINKS)
+        shows_at = self.finished_at + _SIGNAL_S + self.limits.election_timeout_s * (kind in LINK_FAULTS)
         self._unaffected = (view.node(self.node).last_answer or 0.0) > shows_at
         limit_s = SHUTDOWN_WITHIN_S if kind is FaultKind.STOP else EFFECT_WITHIN_S
         if view.at > shows_at + (_AFTER_FAILURE_S if command.problem else limit_s):
             yield self._no_effect()
 
-    def _effect_in(self, view: ClusterView) -> float | None:
+    def _effect_visible_since(self, view: ClusterView) -> float | None:
         node = view.node(self.node)
         since = node.since or view.at
         replaced = self.was_leader and view.leader not in (None, self.node)
-        if node.state in NO_ANSWER_STATES:
+        if node.state in NO_RESPONSE_STATES:
             return since if node.state is NodeState.REFUSED or replaced or view.at - since >= _SILENT_S else None
         if self.fault.peer and (replaced or (view.leader and why_behind(view, view.node(self.fault.peer)))):
             return view.at
-        cut_off = self.fault.kind in LINKS and (self.was_leader or view.leader is not None) and why_behind(view, node)
+        cut_off = (
+            self.fault.kind in LINK_FAULTS and (self.was_leader or view.leader is not None) and why_behind(view, node)
+        )
         return view.at if cut_off else None
 
-    def _no_effect(self) -> Change:
+    def _no_effect(self) -> FaultTransition:
         command = self.fault.command
         assert command is not None
         failure = command.problem or ("had no visible effect" if command.returned else "did not finish")
         self.problem = f"the command {failure} (it was: {command.line})"
-        return Change.NO_EFFECT
+        return FaultTransition.NO_EFFECT
 
     def _runs_again(self, view: ClusterView) -> bool:
         """Return whether a killed, stopped or paused node has responded to a later poll."""
-        if self.fault.kind in LINKS or self.finished_at is None or self.effect_at is None or self._down_at is not None:
+        if (
+            self.fault.kind in LINK_FAULTS
+            or self.finished_at is None
+            or self.effect_at is None
+            or self._down_at is not None
+        ):
             return False
         margin_s = 0.0 if self.confirmed_by == "polls" else _SILENT_S
         return (view.node(self.node).last_answer or 0.0) > self.effect_at + margin_s
 
-    def _observe_undo(self, view: ClusterView, back: bool) -> Iterator[Change]:
+    def _observe_undo(self, view: ClusterView, back: bool) -> Iterator[FaultTransition]:
         command = None if self.undo is None else self.undo.command
         if command is not None and back and command.seen is None:
             command.seen = view.at
@@ -233,17 +240,17 @@ class FaultCycle:
         # A restart command that runs the server in the foreground never finishes.
         if back or (command.returned is not None and not command.problem):
             self.undo_applied, self.undo_problem, self._waiting_since = True, "", view.at
-            yield Change.UNDONE
+            yield FaultTransition.UNDONE
         elif command.returned is not None and not self.undo_problem:
             self.undo_problem, self._waiting_since = f"the command {command.problem}", view.at
-            yield Change.UNDO_FAILED
+            yield FaultTransition.UNDO_FAILED
 
-    def _observe_recovery(self, view: ClusterView, ended_at: float, lagging: bool) -> Iterator[Change]:
+    def _observe_recovery(self, view: ClusterView, ended_at: float, lagging: bool) -> Iterator[FaultTransition]:
         node = view.node(self.node)
         # A node whose links were cut a moment ago still looks healthy.
-        unproven = self.fault.kind in LINKS and not self.undo_applied and self.confirmed_by != "polls"
+        unproven = self.fault.kind in LINK_FAULTS and not self.undo_applied and self.confirmed_by != "polls"
         self.behind = why_behind(view, node) or ("behind the leader's log" if lagging else "")
-        if self.fault.peer in view.answering and why_behind(view, view.node(self.fault.peer)) and not self.behind:
+        if self.fault.peer in view.responding and why_behind(view, view.node(self.fault.peer)) and not self.behind:
             self.behind = f"not seen to reach {self.fault.peer}"
         if not self.behind and (self.blocked or unproven or (node.last_answer or 0.0) <= ended_at):
             self.behind = "not seen to recover"
@@ -259,4 +266,4 @@ class FaultCycle:
         limit_s = min(self.limits.recovery_s, EFFECT_WITHIN_S) if self.undo_problem else self.limits.recovery_s
         if not self.overdue and view.at - self._waiting_since >= limit_s:
             self.overdue = f"still {self.behind} after {view.at - ended_at:.0f} s"
-            yield Change.OVERDUE
+            yield FaultTransition.OVERDUE

@@ -9,7 +9,7 @@ from contextlib import suppress
 import psutil
 
 from confman_tui.clients.addresses import host_of, is_loopback, port_of
-from confman_tui.faults.local_process import WILDCARDS, listening, plain_ip
+from confman_tui.faults.local_process import WILDCARDS, listening_sockets, plain_ip
 
 _FORWARDERS = frozenset(
     {"docker-proxy", "rootlessport", "rootlesskit", "slirp4netns", "pasta", "ssh", "socat", "kubectl"}
@@ -40,7 +40,7 @@ def local_nodes(nodes: Iterable[str]) -> tuple[str, ...]:
 def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
     """Return the visible process listening at each node's address. Takes up to some 100 ms: call in a thread."""
     try:
-        sockets = listening()
+        sockets = listening_sockets()
     except (psutil.Error, OSError):
         return {}
     found: dict[str, psutil.Process] = {}

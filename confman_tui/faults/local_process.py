@@ -14,13 +14,13 @@ from functools import partial
 import psutil
 
 from confman_tui.clients.addresses import host_of, is_loopback, port_of
-from confman_tui.clients.http_failures import plain
+from confman_tui.clients.http_failures import printable_line
 from confman_tui.faults.control import FaultRefusedError
 
 WILDCARDS = frozenset({"0.0.0.0", "::", ""})
 """A socket bound to one of these listens on every address of the machine."""
 _LOCALHOST = frozenset({"127.0.0.1", "::1"})
-_SHOWN = 160
+_MAX_COMMAND_CHARS = 160
 _SECRET_NAME = r"[\w.:-]*(?:key|token|secret|passw|pwd|credential|auth)[\w.:-]*"
 _SECRET_PAIR = re.compile(rf"(?i)^((?:--?|/)?{_SECRET_NAME}\s*[=:]\s*)(.+)$", re.DOTALL)
 _SECRET_OPTION = re.compile(rf"(?i)^(?:--?|/){_SECRET_NAME}$")
@@ -29,12 +29,12 @@ _OWN_KEY = re.compile(r"confman_[A-Za-z0-9]+_\w+")
 _HIDDEN = "…"
 
 
-def shown_command(arguments: Sequence[str]) -> str:
+def format_command(arguments: Sequence[str]) -> str:
     """Return a command line as one short line, with secrets redacted."""
-    return plain(" ".join(hidden_secrets(arguments)), _SHOWN)
+    return printable_line(" ".join(redact_secrets(arguments)), _MAX_COMMAND_CHARS)
 
 
-def hidden_secrets(arguments: Sequence[str]) -> list[str]:
+def redact_secrets(arguments: Sequence[str]) -> list[str]:
     """Hide the values of secret-looking options and settings, users in URLs, and Confman's API keys."""
     shown: list[str] = []
     hide_next = False
@@ -93,7 +93,7 @@ def _addresses(node: str) -> frozenset[str]:
     return _LOCALHOST if host == "localhost" else frozenset({host})
 
 
-def listening() -> list[tuple[str, int, int | None]]:
+def listening_sockets() -> list[tuple[str, int, int | None]]:
     """Return (address, port, pid) of each listening TCP socket; pid is None if hidden. Takes up to some 100 ms."""
     found: list[tuple[str, int, int | None]] = []
     try:
@@ -113,10 +113,10 @@ def listening() -> list[tuple[str, int, int | None]]:
     return found
 
 
-def _listening(port: int) -> list[tuple[str, int | None]]:
+def _sockets_on_port(port: int) -> list[tuple[str, int | None]]:
     """Return (address, pid) of every socket that listens on this port. Raises FaultRefusedError."""
     try:
-        return [(address, pid) for address, at, pid in listening() if at == port]
+        return [(address, pid) for address, at, pid in listening_sockets() if at == port]
     except OSError as error:
         raise FaultRefusedError(
             f"this system doesn't show which process listens on port {port}: {error.filename or error.strerror}"
@@ -131,11 +131,11 @@ def find_listener(node: str) -> Listener:
     port = port_of(node)
     if not is_loopback(node):
         raise FaultRefusedError(f"{node} is not on this machine's loopback, and faults stay on this machine")
-    sockets = _listening(port)
+    sockets = _sockets_on_port(port)
     exact = [pid for address, pid in sockets if plain_ip(address) in _addresses(node)]
     pids = set(exact or [pid for address, pid in sockets if address in WILDCARDS])
     if not pids:
-        if not sockets and accepts(node):
+        if not sockets and accepts_connections(node):
             raise FaultRefusedError(f"the process that listens on port {port} belongs to another user")
         raise FaultRefusedError(f"no process listens on port {port}")
     if None in pids:
@@ -149,7 +149,7 @@ def find_listener(node: str) -> Listener:
         )
     (pid,) = pids
     assert pid is not None
-    return _checked(pid, port)
+    return _validated_listener(pid, port)
 
 
 def _relatives_listening(pid: int | None, port: int) -> set[int | None]:
@@ -167,7 +167,7 @@ def _relatives_listening(pid: int | None, port: int) -> set[int | None]:
     return found
 
 
-def _checked(pid: int, port: int) -> Listener:
+def _validated_listener(pid: int, port: int) -> Listener:
     try:
         process = psutil.Process(pid)
         if hasattr(os, "getuid") and process.uids().real != os.getuid():
@@ -179,7 +179,7 @@ def _checked(pid: int, port: int) -> Listener:
         if pid in {parent.pid for parent in psutil.Process().parents()} or pid == 1:
             raise FaultRefusedError(f"this program was started by the process that listens on port {port} (pid {pid})")
         arguments = process.cmdline() or [process.name()]
-        return Listener(pid, process.create_time(), shown_command(arguments), tuple(hidden_secrets(arguments)))
+        return Listener(pid, process.create_time(), format_command(arguments), tuple(redact_secrets(arguments)))
     except psutil.NoSuchProcess as error:
         raise FaultRefusedError(f"the process that listened on port {port} has just ended") from error
     except psutil.AccessDenied as error:
@@ -193,7 +193,7 @@ def plain_ip(address: str) -> str:
     return address.removeprefix("::ffff:")
 
 
-def accepts(node: str) -> bool:
+def accepts_connections(node: str) -> bool:
     try:
         with socket.create_connection((host_of(node), port_of(node)), timeout=0.5):
             return True

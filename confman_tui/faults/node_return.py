@@ -8,7 +8,7 @@ from confman_tui.settings.fault_kinds import FaultKind
 
 
 @dataclass(frozen=True, slots=True)
-class NodeReturn:
+class NodeRecovery:
     """One node's recovery, and its impact on the cluster. Steps are in seconds from ``at``; None: not seen."""
 
     node: str
@@ -49,6 +49,6 @@ class NodeReturn:
         return self.follows_s if self.caught_up_s is None else self.caught_up_s
 
     @property
-    def cost(self) -> bool:
+    def had_impact(self) -> bool:
         """Whether the recovery caused a throughput dip, failed writes or an election."""
         return bool(self.dip_s or self.writes_failed or self.election_s is not None)

@@ -10,10 +10,10 @@ from confman_tui.cluster.caught_up import why_behind
 from confman_tui.cluster.health.assessment import spare_failures
 from confman_tui.cluster.health.model import ClusterHealth, MemberHealth
 from confman_tui.cluster.membership import Membership
-from confman_tui.cluster.states import NO_ANSWER_STATES
+from confman_tui.cluster.states import NO_RESPONSE_STATES
 from confman_tui.core.quorum import quorum_of
 from confman_tui.faults.fault_log import FaultLog
-from confman_tui.settings.fault_kinds import AWAY, DONE, WORSE_LINKS, FaultKind
+from confman_tui.settings.fault_kinds import DEGRADES_LINKS, PAST_TENSE, REMOVES_NODE, FaultKind
 
 
 def unavailable(log: FaultLog) -> dict[str, str]:
@@ -22,14 +22,14 @@ def unavailable(log: FaultLog) -> dict[str, str]:
     found = {
         node.node: why
         for node in view.nodes
-        if (view.leader is not None or node.state in NO_ANSWER_STATES) and (why := why_behind(view, node))
+        if (view.leader is not None or node.state in NO_RESPONSE_STATES) and (why := why_behind(view, node))
     }
     for cycle in log.unconfirmed():
-        found.setdefault(cycle.node, f"possibly still being {DONE[cycle.fault.kind]}")
-    for cycle in log.open():
-        if cycle.fault.kind in AWAY:
+        found.setdefault(cycle.node, f"possibly still being {PAST_TENSE[cycle.fault.kind]}")
+    for cycle in log.unrecovered():
+        if cycle.fault.kind in REMOVES_NODE:
             held = cycle.ended_at is None
-            found[cycle.node] = DONE[cycle.fault.kind] if held else f"still {cycle.behind or 'recovering'}"
+            found[cycle.node] = PAST_TENSE[cycle.fault.kind] if held else f"still {cycle.behind or 'recovering'}"
     return found
 
 
@@ -52,12 +52,12 @@ def why_never_safe(membership: Membership, what: str) -> str:
 
 def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
     """Return why this fault may leave no quorum, as a clause; empty if it is safe."""
-    already_away = any(cycle.fault.kind in AWAY for cycle in log.standing(node))
+    already_away = any(cycle.fault.kind in REMOVES_NODE for cycle in log.awaiting_undo(node))
     membership = log.view.membership
-    if kind not in (*AWAY, *WORSE_LINKS) or already_away or not membership.votes([node]):
+    if kind not in (*REMOVES_NODE, *DEGRADES_LINKS) or already_away or not membership.votes([node]):
         return ""
     # Worse links may take a voter out. Where none can ever be spared, it is enough that all of them work.
-    stays = kind in WORSE_LINKS and len(membership.voters) == membership.quorum
+    stays = kind in DEGRADES_LINKS and len(membership.voters) == membership.quorum
     return risk_of_losing(log.health.assess(log.view), "" if stays else node, unavailable(log))
 
 

@@ -8,8 +8,8 @@ from math import inf
 from confman_tui.cluster.elections import Election
 from confman_tui.core.errors import EXIT_UNAVAILABLE
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.history.finding import Finding, Status
-from confman_tui.settings.fault_kinds import DONE, ENDS_PROCESS, FaultKind
+from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.settings.fault_kinds import ENDS_PROCESS, PAST_TENSE, FaultKind
 
 CHECK = "faults"
 NOT_BACK = "node did not come back"
@@ -39,27 +39,35 @@ def faults_finding(
     requested = len(cycles) + len(skipped)
     left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.pending}.values()
     # Failures come first: they are usually why later faults were skipped.
-    problems = [(Status.FAILED, NO_LEADER, leaderless_text(one)) for one in cycles if one.leaderless_s is not None]
-    problems += [(Status.FAILED, NOT_BACK, left_down_text(one, remedy)) for one in left if failed_to_return(one)]
+    problems = [
+        (FindingStatus.FAILED, NO_LEADER, leaderless_text(one)) for one in cycles if one.leaderless_s is not None
+    ]
+    problems += [
+        (FindingStatus.FAILED, NOT_BACK, left_down_text(one, remedy)) for one in left if failed_to_recover(one)
+    ]
     returned = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
-    problems += [(Status.FAILED, NOT_BACK, _relapse_text(returned[node], remedy)) for node in down if node in returned]
+    problems += [
+        (FindingStatus.FAILED, NOT_BACK, _relapse_text(returned[node], remedy)) for node in down if node in returned
+    ]
     missed = [*(no_effect_text(cycle) for cycle in cycles if cycle.effect_at is None), *skipped]
     late = [cycle for cycle in cycles if cycle.fault.at < ended < cycle.observed.at]
-    missed += [f"{cycle.node} was {DONE[cycle.fault.kind]} only after the load had ended" for cycle in late]
-    problems += [(Status.INCONCLUSIVE, NOT_INJECTED, text) for text in missed]
-    problems += [(Status.WARNING, brief, text) for brief, text in _warnings(cycles, elections)]
+    missed += [f"{cycle.node} was {PAST_TENSE[cycle.fault.kind]} only after the load had ended" for cycle in late]
+    problems += [(FindingStatus.INCONCLUSIVE, NOT_INJECTED, text) for text in missed]
+    problems += [(FindingStatus.WARNING, brief, text) for brief, text in _warnings(cycles, elections)]
     for cycle in left:
-        if not failed_to_return(cycle):
+        if not failed_to_recover(cycle):
             # Whoever pressed the key knows that the node is down.
-            brief = "" if cycle.fault.by == "you" else "node left down" if cycle.standing else "recovery not observed"
-            problems.append((Status.WARNING, brief, left_down_text(cycle, remedy)))
-    status, brief, _ = next((one for one in problems if one[1]), problems[0] if problems else (Status.PASSED, "", ""))
+            brief = "" if cycle.fault.by == "you" else "node left down" if cycle.needs_undo else "recovery not observed"
+            problems.append((FindingStatus.WARNING, brief, left_down_text(cycle, remedy)))
+    status, brief, _ = next(
+        (one for one in problems if one[1]), problems[0] if problems else (FindingStatus.PASSED, "", "")
+    )
     counts = f"{confirmed} of {requested} took effect, {recovered} recovered"
     return Finding(
         CHECK,
         status,
         "; ".join(dict.fromkeys(text for _, _, text in problems)) or counts,
-        EXIT_UNAVAILABLE if status is Status.FAILED else 0,
+        EXIT_UNAVAILABLE if status is FindingStatus.FAILED else 0,
         brief,
         {"requested": requested, "confirmed": confirmed, "recovered": recovered},
     )
@@ -71,35 +79,35 @@ def _warnings(cycles: Sequence[FaultCycle], elections: Sequence[Election]) -> It
             yield "kill was graceful", text
     for cycle in cycles:
         if cycle.returned_early_at is not None:
-            yield "node returned early", early_return_text(cycle)
+            yield "node returned early", external_undo_text(cycle)
 
 
-def failed_to_return(cycle: FaultCycle) -> bool:
+def failed_to_recover(cycle: FaultCycle) -> bool:
     return cycle.open and bool(cycle.overdue or cycle.undo_problem)
 
 
 def leaderless_text(cycle: FaultCycle) -> str:
     """Say why a fault was cut short."""
     outage = f"the cluster had no working leader for {cycle.leaderless_s:.0f} s"
-    return f"{outage} while {cycle.node} was {DONE[cycle.fault.kind]}, so the fault was cut short"
+    return f"{outage} while {cycle.node} was {PAST_TENSE[cycle.fault.kind]}, so the fault was cut short"
 
 
-def no_return_text(cycle: FaultCycle) -> str:
+def no_recovery_text(cycle: FaultCycle) -> str:
     failure = f"{cycle.undo.kind} failed: {cycle.undo_problem}" if cycle.undo and cycle.undo_problem else ""
     return f"did not come back: {', '.join(filter(None, (cycle.overdue, failure)))}"
 
 
 def left_down_text(cycle: FaultCycle, remedy: Remedy) -> str:
     """Describe a node that has not recovered, with the command that brings it back."""
-    if failed_to_return(cycle):
-        state = no_return_text(cycle)
+    if failed_to_recover(cycle):
+        state = no_recovery_text(cycle)
     elif cycle.pending:
-        state = f"may have been {DONE[cycle.fault.kind]}"
-    elif cycle.standing:
-        state = "is left down" if cycle.fault.kind in ENDS_PROCESS else f"is still {DONE[cycle.fault.kind]}"
+        state = f"may have been {PAST_TENSE[cycle.fault.kind]}"
+    elif cycle.needs_undo:
+        state = "is left down" if cycle.fault.kind in ENDS_PROCESS else f"is still {PAST_TENSE[cycle.fault.kind]}"
     else:
         state = "was not yet seen to recover"
-    advice = remedy(cycle) if cycle.standing else ""
+    advice = remedy(cycle) if cycle.needs_undo else ""
     return f"{cycle.node} {state}" + (f" ({advice})" if advice else "")
 
 
@@ -110,13 +118,13 @@ def _relapse_text(cycle: FaultCycle, remedy: Remedy) -> str:
 
 def no_effect_text(cycle: FaultCycle) -> str:
     why = cycle.problem or "the run ended before any effect was seen"
-    return f"{cycle.node} was not {DONE[cycle.fault.kind]}: {why}"
+    return f"{cycle.node} was not {PAST_TENSE[cycle.fault.kind]}: {why}"
 
 
-def early_return_text(cycle: FaultCycle) -> str:
+def external_undo_text(cycle: FaultCycle) -> str:
     after_s = (cycle.returned_early_at or 0.0) - cycle.observed.at
     who = "a supervisor may have restarted it" if cycle.fault.kind in ENDS_PROCESS else "someone else resumed it"
-    return f"{cycle.node} returned early, {after_s:.1f} s after it was {DONE[cycle.fault.kind]}: {who}"
+    return f"{cycle.node} returned early, {after_s:.1f} s after it was {PAST_TENSE[cycle.fault.kind]}: {who}"
 
 
 def graceful_kill_text(election: Election) -> str:

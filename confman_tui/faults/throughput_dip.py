@@ -13,9 +13,9 @@ from dataclasses import dataclass
 from math import sqrt
 
 from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND, AckHistory
-from confman_tui.cluster.recovery import RECOVERED_SHARE, span_of
+from confman_tui.cluster.recovery import RECOVERED_SHARE, measuring_span_s
 
-LEAST_DEVIATIONS = 3.0
+MIN_STANDARD_DEVIATIONS = 3.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,27 +35,27 @@ def dip_between(history: AckHistory, since: float, until: float, rate: float, be
 
     ``rate`` is the writes per second over the ``before_s`` before ``since``.
     """
-    width = round(span_of(rate) * BINS_PER_SECOND)
-    counts = [count for _, count in history.per_tenth(since, until)]
-    earlier = [count for _, count in history.per_tenth(since - before_s, since)]
+    width = round(measuring_span_s(rate) * BINS_PER_SECOND)
+    counts = [count for _, count in history.counts_per_bin(since, until)]
+    earlier = [count for _, count in history.counts_per_bin(since - before_s, since)]
     expected = RECOVERED_SHARE * rate * width / BINS_PER_SECOND
-    weakest = min([expected, *_sums(earlier, width)])
-    if min(_sums(counts, width), default=weakest) >= weakest:
+    weakest = min([expected, *_sliding_sums(earlier, width)])
+    if min(_sliding_sums(counts, width), default=weakest) >= weakest:
         return None
-    first, last = _most_missing(counts, RECOVERED_SHARE * rate / BINS_PER_SECOND)
+    first, last = _largest_shortfall(counts, RECOVERED_SHARE * rate / BINS_PER_SECOND)
     seconds = (last - first) / BINS_PER_SECOND
     count = sum(counts[first:last])
-    if rate * seconds - count < LEAST_DEVIATIONS * sqrt(rate * seconds):
+    if rate * seconds - count < MIN_STANDARD_DEVIATIONS * sqrt(rate * seconds):
         return None
     start = max(since, int(since * BINS_PER_SECOND + first) / BINS_PER_SECOND)
     return Dip(start, start + seconds, count / (rate * seconds), rate * seconds - count)
 
 
-def _sums(counts: list[int], width: int) -> list[int]:
+def _sliding_sums(counts: list[int], width: int) -> list[int]:
     return [sum(counts[at : at + width]) for at in range(len(counts) - width + 1)]
 
 
-def _most_missing(counts: list[int], expected: float) -> tuple[int, int]:
+def _largest_shortfall(counts: list[int], expected: float) -> tuple[int, int]:
     """Return the range of bins [first, last) with the largest total shortfall."""
     best, found, missing, first = 0.0, (0, 1), 0.0, 0
     for at, count in enumerate(counts):

@@ -15,15 +15,15 @@ from threading import RLock
 from time import monotonic
 
 from confman_tui.clients.addresses import host_of, port_of
-from confman_tui.clients.http_failures import plain
+from confman_tui.clients.http_failures import printable_line
 from confman_tui.cluster.elections import FaultCommand
 from confman_tui.core.clock import Clock, now
-from confman_tui.faults.control import FaultRefusedError, WithoutLinks
-from confman_tui.faults.guard import Guard, StillStands, Task, Undo
-from confman_tui.faults.local_process import Listener, accepts, find_listener, hidden_secrets
+from confman_tui.faults.control import FaultRefusedError, RefusesLinkFaults
+from confman_tui.faults.guard import Guard, Task, Undo, UndoFailed
+from confman_tui.faults.local_process import Listener, accepts_connections, find_listener, redact_secrets
 from confman_tui.faults.shutdown import shutdown_of
 from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
-from confman_tui.settings.fault_means import UNDOING, FaultMeans, Target, names_peer
+from confman_tui.settings.fault_means import REQUIRED_UNDO, CommandTarget, FaultMeans, has_peer_placeholder
 
 PREPARED_S = 3.0
 """How long the result of a process lookup stays valid."""
@@ -35,7 +35,7 @@ _ENDS = {FaultKind.RESUME: FaultKind.PAUSE, FaultKind.KILL: FaultKind.PAUSE, Fau
 """The lasting fault that each command ends. The guard notes a partition as an isolation: one heal ends both."""
 
 
-class UsersNodes(WithoutLinks):
+class ExternalNodes(RefusesLinkFaults):
     """Implements `NodeControl`. What was paused or isolated is undone by `close`, at exit, and by the guard if this
     program was killed.
 
@@ -81,9 +81,9 @@ class UsersNodes(WithoutLinks):
         For a restart without a command, return the command line of the process that was ended.
         """
         if kind in self._means.commands:
-            return self._line(FaultKind(kind), node, peer)
+            return self._redacted_command(FaultKind(kind), node, peer)
         if kind == FaultKind.RESTART:
-            return plain(shlex.join(self._ended[node].arguments), _LONGEST_LINE) if node in self._ended else ""
+            return printable_line(shlex.join(self._ended[node].arguments), _LONGEST_LINE) if node in self._ended else ""
         with self._lock:
             self._shown[node] = found = self._paused.get(node) or find_listener(node)
             return f"pid {found.pid}: {found.command}"
@@ -124,7 +124,7 @@ class UsersNodes(WithoutLinks):
             found = self._target(node)
             undo = Undo(pid=found.pid, created=found.created)
             try:
-                self.guard.do(Task(node, lasting=FaultKind.PAUSE, undo=undo)).result(_NOTED_WITHIN_S)
+                self.guard.submit(Task(node, lasting=FaultKind.PAUSE, undo=undo)).result(_NOTED_WITHIN_S)
             except TimeoutError:
                 raise FaultRefusedError(
                     "nothing was paused: the guard that would resume it after a crash does not answer"
@@ -161,11 +161,11 @@ class UsersNodes(WithoutLinks):
     def restart(self, node: str) -> FaultCommand:
         """Start the node again; it outlives this program."""
         by_signal = node in self._ended or self._means.commands.keys().isdisjoint(ENDS_PROCESS)
-        if by_signal and accepts(node):
+        if by_signal and accepts_connections(node):
             raise FaultRefusedError(f"nothing was started: a process listens on port {port_of(node)} already")
         return self._run(FaultKind.RESTART, node)
 
-    def close(self) -> tuple[StillStands, ...]:
+    def close(self) -> tuple[UndoFailed, ...]:
         """Undo all pauses and isolations (only) and end the guard, which may take seconds. Return the failures."""
         with self._lock:
             for node in tuple(self._paused):
@@ -193,40 +193,42 @@ class UsersNodes(WithoutLinks):
     def _forget(self, node: str) -> None:
         del self._paused[node]
         with suppress(FaultRefusedError):
-            self.guard.do(Task(node, ends=FaultKind.PAUSE))
+            self.guard.submit(Task(node, ends=FaultKind.PAUSE))
 
     # -- commands
 
-    def _placeholders(self, node: str) -> Target:
+    def _placeholders(self, node: str) -> CommandTarget:
         member = self._members[node] = self._member_of(node) or self._members.get(node, "")
         number = self._nodes.index(node) + 1 if node in self._nodes else 0  # see `FaultMeans.by_position`
-        return Target(host_of(node), port_of(node), number, self._name_of(node), member)
+        return CommandTarget(host_of(node), port_of(node), number, self._name_of(node), member)
 
-    def _words(self, kind: FaultKind, node: str, peer: str = "") -> tuple[str, ...]:
-        if why := self._means.why_not(kind):
+    def _argv(self, kind: FaultKind, node: str, peer: str = "") -> tuple[str, ...]:
+        if why := self._means.why_unsupported(kind):
             raise FaultRefusedError(why)
-        peer = (peer or self._peers.get(node, "")) if names_peer(self._means.commands[kind]) else ""
+        peer = (peer or self._peers.get(node, "")) if has_peer_placeholder(self._means.commands[kind]) else ""
         try:
-            return self._means.words(kind, self._placeholders(node), self._placeholders(peer) if peer else None)
+            return self._means.command_line(kind, self._placeholders(node), self._placeholders(peer) if peer else None)
         except ValueError as error:
             raise FaultRefusedError(f"{' or '.join(filter(None, (node, peer)))} {error}") from None
 
-    def _line(self, kind: FaultKind, node: str, peer: str = "") -> str:
-        return shlex.join(hidden_secrets(self._words(kind, node, peer)))
+    def _redacted_command(self, kind: FaultKind, node: str, peer: str = "") -> str:
+        return shlex.join(redact_secrets(self._argv(kind, node, peer)))
 
     def _run(self, kind: FaultKind, node: str) -> FaultCommand:
-        command, log = FaultCommand(self._line(kind, node)), ""
+        command, log = FaultCommand(self._redacted_command(kind, node)), ""
         if kind is FaultKind.RESTART:
             log = os.devnull
             if self._log_folder is not None:
                 self._log_folder.mkdir(parents=True, exist_ok=True)
                 log = str(self._log_folder / f"node-{port_of(node)}.log")
-        undoing = UNDOING.get(kind)
-        lasting, undo = (None, Undo()) if undoing is None else (_ENDS[undoing], Undo(self._words(undoing, node)))
+        undoing = REQUIRED_UNDO.get(kind)
+        lasting, undo = (None, Undo()) if undoing is None else (_ENDS[undoing], Undo(self._argv(undoing, node)))
 
         def ended(answer: Future[str]) -> None:
             command.problem = answer.result()
             command.returned = self._clock()
 
-        self.guard.do(Task(node, self._words(kind, node), log, lasting, undo, _ENDS.get(kind))).add_done_callback(ended)
+        self.guard.submit(Task(node, self._argv(kind, node), log, lasting, undo, _ENDS.get(kind))).add_done_callback(
+            ended
+        )
         return command

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Literal
 
-from confman_tui.core.errors import EXIT_LOST, EXIT_OK, EXIT_UNJUDGED, ExitReason
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_LOST, EXIT_OK, ExitReason
 
 
-class Status(StrEnum):
+class FindingStatus(StrEnum):
     """How a check ended, from best to worst."""
 
     PASSED = "passed"
@@ -64,7 +64,7 @@ class Finding:
     """The result of one check."""
 
     check: str
-    status: Status
+    status: FindingStatus
     summary: str
     """One line, without the name and the status."""
     exit_code: int = EXIT_OK
@@ -76,7 +76,7 @@ class Finding:
     evidence: Evidence = Evidence()
 
     def __post_init__(self) -> None:
-        implied = {Status.FAILED: EXIT_LOST, Status.INCONCLUSIVE: EXIT_UNJUDGED}
+        implied = {FindingStatus.FAILED: EXIT_LOST, FindingStatus.INCONCLUSIVE: EXIT_INCONCLUSIVE}
         object.__setattr__(self, "exit_code", self.exit_code or implied.get(self.status, EXIT_OK))
 
     def timed_from(self, origin: float) -> Finding:
@@ -88,14 +88,14 @@ class Finding:
     @property
     def reason(self) -> ExitReason | None:
         """The finding's contribution to the run's verdict; None if it has no effect."""
-        if self.status is Status.PASSED or not (self.exit_code or self.brief):
+        if self.status is FindingStatus.PASSED or not (self.exit_code or self.brief):
             return None
         return ExitReason(self.exit_code, self.summary, self.brief or f"{self.check} {self.status}")
 
 
 def worst_of_each(findings: Iterable[Finding]) -> tuple[Finding, ...]:
     """Return the worst finding of each check across several runs, and the latest among equals."""
-    rank = list(Status).index
+    rank = list(FindingStatus).index
     worst: dict[str, Finding] = {}
     for finding in findings:
         if rank(finding.status) >= rank(worst.get(finding.check, finding).status):

@@ -14,13 +14,13 @@ import msgspec
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
-MOST_LINES = 3_000_000
-MOST_BYTES = 512 * 1024**2
-MOST_LINE_BYTES = 64 * 1024
+MAX_LINES = 3_000_000
+MAX_BYTES = 512 * 1024**2
+MAX_LINE_BYTES = 64 * 1024
 
 _KINDS = {"read": Kind.REGISTER_READ, "write": Kind.REGISTER_WRITE, "cas": Kind.CAS}
 _OUTCOMES = {"ok": WriteOutcome.ACKNOWLEDGED, "fail": WriteOutcome.REFUSED, "info": WriteOutcome.UNKNOWN}
-FUNCTIONS = {kind: name for name, kind in _KINDS.items()}
+JEPSEN_FUNCTIONS = {kind: name for name, kind in _KINDS.items()}
 _TYPES = {outcome: name for name, outcome in _OUTCOMES.items()}
 
 
@@ -52,11 +52,11 @@ class ParsedHistory:
         try:
             for number, line in enumerate(lines, 1):
                 size += len(line)
-                if number > MOST_LINES or size > MOST_BYTES or len(line) > MOST_LINE_BYTES:
-                    limits = f"{MOST_LINES:,} lines, {MOST_LINE_BYTES >> 10} KiB a line and {MOST_BYTES >> 20} MiB"
+                if number > MAX_LINES or size > MAX_BYTES or len(line) > MAX_LINE_BYTES:
+                    limits = f"{MAX_LINES:,} lines, {MAX_LINE_BYTES >> 10} KiB a line and {MAX_BYTES >> 20} MiB"
                     raise ValueError(f"over the limits of {limits}")
                 if text := line.removeprefix(codecs.BOM_UTF8).strip():
-                    self._take(decode(text), number)
+                    self._add_event(decode(text), number)
         except (msgspec.DecodeError, UnicodeError, RecursionError) as error:
             allowed = "a JSON object with process, type (invoke, ok, fail, info), f (read, write, cas) and value"
             raise MalformedHistoryError(f"line {number}: {str(error)[:100]}; a line is {allowed}") from None
@@ -65,7 +65,7 @@ class ParsedHistory:
         for _, operation in self._pending.values():
             self._add(operation, end=number + 1)
 
-    def _take(self, event: _Event, line: int) -> None:
+    def _add_event(self, event: _Event, line: int) -> None:
         if event.time is not None:
             if event.time < self._time:
                 raise ValueError("its time is before that of an earlier line; lines must be in time order")
@@ -74,7 +74,7 @@ class ParsedHistory:
         if event.type == "invoke":
             if pending is not None:
                 raise ValueError(f"the process has not completed its operation of line {pending[1].start}")
-            self._pending[event.process] = event, self._invoked(event, line)
+            self._pending[event.process] = event, self._operation_from_invoke(event, line)
             return
         if pending is None:
             raise ValueError(f"{event.type} without an invoke of the same process")
@@ -83,21 +83,21 @@ class ParsedHistory:
         other_value = ok and not is_read and event.value not in (invoke.value, None, msgspec.UNSET)
         if event.f != invoke.f or event.key not in (invoke.key, None) or other_value:
             raise ValueError(f"f, key or value differ from the invoke in line {operation.start}")
-        value = self._number(event.value) if ok and is_read else operation.value
+        value = self._value_index(event.value) if ok and is_read else operation.value
         self._add(operation, end=line, outcome=_OUTCOMES[event.type], value=value)
 
-    def _invoked(self, event: _Event, line: int) -> Operation:
+    def _operation_from_invoke(self, event: _Event, line: int) -> Operation:
         expected = value = NO_VALUE
         if event.f == "cas":
             if not isinstance(event.value, list) or len(event.value) != 2:
                 raise ValueError("the value of a cas must be [expected, new]")
-            expected, value = map(self._number, event.value)
+            expected, value = map(self._value_index, event.value)
         elif event.f == "write":
-            value = self._number(event.value)
+            value = self._value_index(event.value)
         key, process = "" if event.key is None else _json(event.key), f"process {event.process}"
         return Operation(_KINDS[event.f], "", key, value, line, line, process, WriteOutcome.UNKNOWN, revision=expected)
 
-    def _number(self, value: Any) -> int:
+    def _value_index(self, value: Any) -> int:
         if value is msgspec.UNSET:
             raise ValueError("the value is missing; an empty register is null")
         whole = isinstance(value, float) and value.is_integer()
@@ -111,31 +111,34 @@ def _json(value: Any) -> str:
     return msgspec.json.encode(value, order="sorted").decode()
 
 
-def lines_of(operations: Sequence[Operation]) -> Iterator[str]:
+def jepsen_lines(operations: Sequence[Operation]) -> Iterator[str]:
     """Yield register operations as JSON lines, with ``time`` in nanoseconds from the first invoke.
 
     A process has one operation at a time, and none after an ``info``, as Jepsen's checkers require.
     """
     total = len(operations)
-    times = [*(one.start for one in operations), *(max(one.start, one.end) for one in operations)]
+    times = [
+        *(operation.start for operation in operations),
+        *(max(operation.start, operation.end) for operation in operations),
+    ]
     origin, fresh, idle, busy = min(times, default=0.0), count(), list[int](), dict[int, int]()
     for index, place in enumerate(sorted(range(2 * total), key=times.__getitem__)):
-        one = operations[place % total]
+        operation = operations[place % total]
         if place < total:
             kind, process = "invoke", heappop(idle) if idle else next(fresh)
             busy[place] = process
         else:
-            kind, process = _TYPES.get(one.outcome, "fail"), busy.pop(place - total)
+            kind, process = _TYPES.get(operation.outcome, "fail"), busy.pop(place - total)
             if kind != "info":
                 heappush(idle, process)
-        value: object = None if one.kind is Kind.REGISTER_READ and kind != "ok" else one.value or None
+        value: object = None if operation.kind is Kind.REGISTER_READ and kind != "ok" else operation.value or None
         line = {
             "index": index,
             "process": process,
             "type": kind,
-            "f": FUNCTIONS[one.kind],
-            "value": [one.revision or None, value] if one.kind is Kind.CAS else value,
-            "key": f"{one.namespace}/{one.key}",
+            "f": JEPSEN_FUNCTIONS[operation.kind],
+            "value": [operation.revision or None, value] if operation.kind is Kind.CAS else value,
+            "key": f"{operation.namespace}/{operation.key}",
             "time": round((times[place] - origin) * 1e9),
         }
         yield msgspec.json.encode(line).decode()

@@ -15,7 +15,7 @@ from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass
 from typing import Generic, NamedTuple, TypeVar
 
-MOST_STEPS = 2_000_000
+MAX_STEPS = 2_000_000
 """The search gives up after this many steps, which take some seconds."""
 _TRIES_PER_STEP = 16
 """A step is one new combination. Fruitless tries and large sets count too, so that time and memory are bounded."""
@@ -57,30 +57,30 @@ class Search(Generic[Op, State]):
         self._next = [*range(1, len(events) + 1), 0]
         self._before = [0, *range(len(events))]
         self._end_of = {number: place for place, (_, kind, number) in enumerate(events, 1) if kind == 1}
-        self._left = len(self._end_of)
+        self._unplaced = len(self._end_of)
 
     @property
     def culprit(self) -> Op:
         """The first operation at whose end no valid order is left. Set once `run` has returned False."""
         return self._operations[self._number[self._furthest]].operation
 
-    def run(self, most_steps: int = MOST_STEPS) -> bool | None:
+    def run(self, max_steps: int = MAX_STEPS) -> bool | None:
         """Return whether the history is linearizable, or None if that is undecided after ``max_steps``."""
         placed = _Placed(0, 0)
         tried: set[tuple[int, int, State]] = set()
         path: list[tuple[int, _Placed, State]] = []
         place, work = self._next[0], 0
-        while self._left:
+        while self._unplaced:
             work += 1
             self.steps = work // _TRIES_PER_STEP
-            if self.steps > most_steps:
+            if self.steps > max_steps:
                 return None
             if self._is_end[place]:
                 self._furthest = max(self._furthest, place)
                 if not path:
                     return False
                 place, placed, self._state = path.pop()
-                self._put_back(place)
+                self._unplace(place)
             else:
                 fits, state = self._apply(self._state, self._operations[self._number[place]].operation)
                 if fits and (*(after := placed.plus(self._number[place])), state) not in tried:
@@ -88,20 +88,20 @@ class Search(Generic[Op, State]):
                     work += _TRIES_PER_STEP + after.later.bit_length() // 64
                     path.append((place, placed, self._state))
                     placed, self._state = after, state
-                    self._take(place)
+                    self._place(place)
                     place = 0
             place = self._next[place]
         return True
 
-    def _take(self, start: int) -> None:
+    def _place(self, start: int) -> None:
         self._unlink(start)
         self._unlink(self._end_of[self._number[start]])
-        self._left -= 1
+        self._unplaced -= 1
 
-    def _put_back(self, start: int) -> None:
+    def _unplace(self, start: int) -> None:
         self._link(self._end_of[self._number[start]])
         self._link(start)
-        self._left += 1
+        self._unplaced += 1
 
     def _unlink(self, place: int) -> None:
         before, after = self._before[place], self._next[place]

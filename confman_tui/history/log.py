@@ -13,11 +13,11 @@ from confman_tui.history.write_outcome import WriteOutcome
 
 RECORD = Struct("<BBB6sHQddIq")
 """Kind, outcome, key prefix, key digits, node, value, start, end, client, revision. Saved histories have this form."""
-MOST_SAVED = 1_400_000
+MAX_SAVED_OPERATIONS = 1_400_000
 """This many operations take 66 MB before compression."""
-_KIND, _OUTCOME = 0, 1
+_KIND_OFFSET, _OUTCOME_OFFSET = 0, 1
 _CHUNK_BYTES = 1 << 18
-_NAMED = 255
+_LITERAL_KEY_PREFIX = 255
 """The prefix of a key that does not end in 12 hex digits: its digits are an index into `OperationLog.keys`."""
 _KINDS = {kind.value: kind for kind in Kind}
 _OUTCOMES = tuple(WriteOutcome)
@@ -70,9 +70,13 @@ class OperationLog:
         except ValueError:
             digits = b""
         # fromhex also accepts blanks and capitals, which would not be restored
-        if len(digits) == 6 and digits.hex() == tail and (head in self.prefixes or len(self.prefixes) < _NAMED):
+        if (
+            len(digits) == 6
+            and digits.hex() == tail
+            and (head in self.prefixes or len(self.prefixes) < _LITERAL_KEY_PREFIX)
+        ):
             return self.prefixes.setdefault(head, len(self.prefixes)), digits
-        return _NAMED, self.keys.setdefault(key, len(self.keys)).to_bytes(6, "little")
+        return _LITERAL_KEY_PREFIX, self.keys.setdefault(key, len(self.keys)).to_bytes(6, "little")
 
     def __len__(self) -> int:
         return sum(len(chunk) for chunks in self.parts.values() for chunk in chunks) // RECORD.size
@@ -81,7 +85,7 @@ class OperationLog:
         """Yield the operations of these kinds, one namespace after another."""
         for part in tuple(self.parts):
             if namespace in (None, part[1]) and any((kind in READ_BACK) == part[0] for kind in kinds):
-                yield from self._select(part, _KIND, bytes(kinds))
+                yield from self._select(part, _KIND_OFFSET, bytes(kinds))
 
     # -- the writes that are read back
 
@@ -92,7 +96,7 @@ class OperationLog:
 
     def writes(self, namespace: str, *outcomes: WriteOutcome) -> Iterator[Operation]:
         """Yield a namespace's writes that are read back, optionally only those with the given outcomes."""
-        return self._select((True, namespace), _OUTCOME, bytes(outcomes or _OUTCOMES))
+        return self._select((True, namespace), _OUTCOME_OFFSET, bytes(outcomes or _OUTCOMES))
 
     def count(self, namespace: str | None = None) -> int:
         """Return the number of writes that are read back, in one namespace or in all."""
@@ -100,7 +104,7 @@ class OperationLog:
 
     def outcome_columns(self, namespace: str | None = None) -> Iterator[bytes]:
         """Yield the outcomes of `writes` in order, a byte each, without unpacking millions of records."""
-        return (bytes(chunk)[_OUTCOME :: RECORD.size] for chunk in self._chunks(namespace))
+        return (bytes(chunk)[_OUTCOME_OFFSET :: RECORD.size] for chunk in self._chunks(namespace))
 
     def outcomes(self, namespace: str | None = None) -> tuple[int, int, int]:
         """Return how many of the writes that are read back were acknowledged, failed and indeterminate."""
@@ -124,7 +128,9 @@ class OperationLog:
                 if record[offset] in wanted:
                     kind, outcome, prefix, digits, node, value, start, end, client, revision = record
                     key = (
-                        keys[int.from_bytes(digits, "little")] if prefix == _NAMED else prefixes[prefix] + digits.hex()
+                        keys[int.from_bytes(digits, "little")]
+                        if prefix == _LITERAL_KEY_PREFIX
+                        else prefixes[prefix] + digits.hex()
                     )
                     kind, node, outcome = _KINDS[kind], nodes[node], _OUTCOMES[outcome]
                     yield Operation(kind, part[1], key, value, start, end, node, outcome, None, client, revision)

@@ -55,7 +55,7 @@ class StreamSample:
     """Leases lost so far: legitimately, and despite an acknowledged renewal."""
 
     @property
-    def stood_still(self) -> bool:
+    def covers_stall(self) -> bool:
         """Always False, so that graphs can treat this like a sample of the load."""
         return False
 

@@ -95,17 +95,17 @@ class Verification:
         return self.nodes_read >= quorum_of(self.nodes) or not self.nodes
 
     @property
-    def judged(self) -> bool:
+    def conclusive(self) -> bool:
         """Whether writes were acknowledged, all chosen writes were read from a majority, and no differing node
         lagged."""
         open_ = self.unread + self.unproven + self.not_caught_up
         return self.checked > 0 and self.acknowledged > 0 and open_ == 0 and self.majority_read
 
     @property
-    def missed(self) -> bool:
+    def inconclusive(self) -> bool:
         """Whether verification was requested and writes were sent, but the result is not conclusive."""
         started = self.acknowledged + self.refused + self.unknown > 0
-        return self.asked and started and not self.judged
+        return self.asked and started and not self.conclusive
 
     @property
     def failed(self) -> bool:
@@ -114,4 +114,4 @@ class Verification:
 
     @property
     def passed(self) -> bool:
-        return self.judged and not self.failed
+        return self.conclusive and not self.failed

@@ -6,16 +6,16 @@ import random
 from collections.abc import Callable, Mapping, Sequence
 from typing import Protocol
 
-from confman_tui.load.cas_calls import CasCalls
+from confman_tui.load.cas_calls import CasRequests
 from confman_tui.load.entries import WriteMaker
-from confman_tui.load.key_calls import KeyCalls
+from confman_tui.load.key_calls import KeyRequests
 from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.interface import Read, Request
 from confman_tui.workloads.keyspace import weighted
 
 
-class Asked(Protocol):
+class PreparedRequest(Protocol):
     """An operation's encoded request, together with the check of its response.
 
     If a status other than 200 can be a success, such as 404 for a deleted key, it also has a method ``expects(outcome,
@@ -29,28 +29,28 @@ class Asked(Protocol):
         """Return whether the body of a 200 response holds the expected result."""
 
 
-NextCall = Callable[[], tuple[OperationKind, Asked]]
+RequestFactory = Callable[[], tuple[OperationKind, PreparedRequest]]
 """Returns the next request, and the operation that it is counted under."""
 
 
-def call_makers(plan: RunPlan, reads: Sequence[Read], writes: WriteMaker) -> dict[OperationKind, NextCall]:
+def request_factories(plan: RunPlan, reads: Sequence[Read], writes: WriteMaker) -> dict[OperationKind, RequestFactory]:
     get, put = OperationKind.GET, OperationKind.PUT
-    makers: dict[OperationKind, NextCall] = {
+    makers: dict[OperationKind, RequestFactory] = {
         get: lambda: (get, reads[int(random.random() * len(reads))]),
         put: lambda: (put, writes.next()),
     }
     if plan.key_space is not None:
-        keys = KeyCalls(plan, plan.key_space, writes)
+        keys = KeyRequests(plan, plan.key_space, writes)
         makers[get] = lambda: (get, keys.get())
         makers[OperationKind.OVERWRITE] = lambda: (OperationKind.OVERWRITE, keys.overwrite())
         makers[OperationKind.DELETE] = lambda: (OperationKind.DELETE, keys.delete())
         makers[OperationKind.LIST] = lambda: (OperationKind.LIST, keys.list())
         if OperationKind.CAS in plan.workload.mix:
-            makers[OperationKind.CAS] = CasCalls(plan, plan.key_space, writes).next
+            makers[OperationKind.CAS] = CasRequests(plan, plan.key_space, writes).next
     return makers
 
 
-def mixed(makers: Mapping[OperationKind, NextCall], mix: Mapping[OperationKind, float]) -> NextCall:
+def weighted_mix(makers: Mapping[OperationKind, RequestFactory], mix: Mapping[OperationKind, float]) -> RequestFactory:
     chosen = [makers[kind] for kind in mix]
     if len(chosen) == 1:
         return chosen[0]

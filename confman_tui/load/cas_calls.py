@@ -10,7 +10,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import NamedTuple
 
-from confman_tui.checks.counters import count_in, counter_text
+from confman_tui.checks.counters import counter_text, parse_count
 from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.entries import Mutation, WriteMaker
@@ -22,21 +22,21 @@ from confman_tui.systems.interface import Meaning, Outcome, Request
 from confman_tui.workloads.keyspace import KeySpace, key_chooser
 
 
-class _State(NamedTuple):
+class _CounterState(NamedTuple):
     revision: int
     value: int
 
     @classmethod
-    def of(cls, found: Versioned) -> _State:
-        return cls(found.revision, count_in(found.value)) if found.revision else _ABSENT
+    def of(cls, found: Versioned) -> _CounterState:
+        return cls(found.revision, parse_count(found.value)) if found.revision else _ABSENT
 
 
-_ABSENT = _State(0, 0)
-_Learn = Callable[[_State | None], None]
+_ABSENT = _CounterState(0, 0)
+_StateCallback = Callable[[_CounterState | None], None]
 """Receives a counter's state from a response, or None if the counter has changed and must be read."""
 
 
-class CasCalls:
+class CasRequests:
     """Builds the compare-and-swap requests of one process. Counters start absent, which counts as 0."""
 
     def __init__(self, plan: RunPlan, keys: KeySpace, writes: WriteMaker) -> None:
@@ -47,26 +47,26 @@ class CasCalls:
         self._keys = keys
         self._payload = writes.payload
         self._choose = key_chooser(keys.count, plan.workload.distribution)
-        self._seen: dict[int, _State | None] = {}
+        self._cached_states: dict[int, _CounterState | None] = {}
 
-    def next(self) -> tuple[OperationKind, _Increment | _Refresh]:
+    def next(self) -> tuple[OperationKind, _Increment | _CounterRead]:
         """Return a request that increments a counter, or that reads the counter if its state is unknown."""
         number = self._choose()
         namespace, key = self._keys.namespaces.counters, self._keys.name(number)
-        seen = self._seen.get(number, _ABSENT)
-        learn = partial(self._learn, number, seen)
+        seen = self._cached_states.get(number, _ABSENT)
+        on_state = partial(self._update_cache, number, seen)
         if seen is None:
-            return OperationKind.GET, _Refresh(self._read(namespace, key).request, self._system, learn)
+            return OperationKind.GET, _CounterRead(self._read(namespace, key).request, self._system, on_state)
         value = counter_text(seen.value + 1, self._payload(b"").decode())
         request = self._system.swap(namespace, key, seen.revision, value)
-        return OperationKind.CAS, _Increment(namespace, key, request, seen.value, self._system, learn)
+        return OperationKind.CAS, _Increment(namespace, key, request, seen.value, self._system, on_state)
 
-    def _learn(self, number: int, assumed: _State | None, found: _State | None) -> None:
+    def _update_cache(self, number: int, assumed: _CounterState | None, found: _CounterState | None) -> None:
         """Cache a counter's state. Responses can arrive out of order, so an older state replaces only the ``assumed``
         state that it has refuted."""
-        held = self._seen.get(number, _ABSENT)
-        if held is None or held == assumed or (found is not None and found.revision > held.revision):
-            self._seen[number] = found
+        cached = self._cached_states.get(number, _ABSENT)
+        if cached is None or cached == assumed or (found is not None and found.revision > cached.revision):
+            self._cached_states[number] = found
 
 
 class _Increment(Mutation):
@@ -74,19 +74,21 @@ class _Increment(Mutation):
 
     kind = Kind.CAS
 
-    def __init__(self, namespace: str, key: str, request: Request, expected: int, system: Swaps, learn: _Learn) -> None:
+    def __init__(
+        self, namespace: str, key: str, request: Request, expected: int, system: Swaps, on_state: _StateCallback
+    ) -> None:
         super().__init__(namespace, key, request, expected + 1)
         self.revision = expected
         self._system = system
-        self._learn = learn
+        self._on_state = on_state
 
     def is_in(self, body: bytes | None) -> bool:
         try:
             swapped, current = self._system.swap_result(body or b"")
             if current is None:
-                self._learn(None)
+                self._on_state(None)
             else:
-                self._learn(_State(current.revision, self.digest) if swapped else _State.of(current))
+                self._on_state(_CounterState(current.revision, self.digest) if swapped else _CounterState.of(current))
         except MALFORMED:
             return False
         self.outcome = WriteOutcome.ACKNOWLEDGED if swapped else WriteOutcome.CONFLICT
@@ -94,26 +96,26 @@ class _Increment(Mutation):
 
     def expects(self, outcome: Outcome, body: bytes) -> bool:
         if outcome.meaning is Meaning.CONFLICT:
-            self._learn(None)
+            self._on_state(None)
             self.outcome = WriteOutcome.CONFLICT
             return True
         return self.is_in(body) and self.outcome is WriteOutcome.CONFLICT
 
 
-class _Refresh:
-    def __init__(self, request: Request, system: Swaps, learn: _Learn) -> None:
+class _CounterRead:
+    def __init__(self, request: Request, system: Swaps, on_state: _StateCallback) -> None:
         self.request = request
         self._system = system
-        self._learn = learn
+        self._on_state = on_state
 
     def is_in(self, body: bytes | None) -> bool:
         try:
-            self._learn(_State.of(self._system.versioned(body or b"")))
+            self._on_state(_CounterState.of(self._system.versioned(body or b"")))
         except MALFORMED:
             return False
         return True
 
     def expects(self, outcome: Outcome, body: bytes) -> bool:
         if missing := outcome.meaning is Meaning.MISSING:
-            self._learn(_ABSENT)
+            self._on_state(_ABSENT)
         return missing

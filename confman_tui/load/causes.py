@@ -14,16 +14,16 @@ import gevent
 from geventhttpclient.response import HTTPConnectionClosed, HTTPParseError
 
 from confman_tui.clients.grpc.errors import GrpcError, MalformedError, NotProcessedError, TooLargeError
-from confman_tui.clients.redirects import cleaned
-from confman_tui.core.lacking import Lack, lacking
+from confman_tui.clients.redirects import format_location
+from confman_tui.core.lacking import LocalLimit, local_limit_of
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.http_client import AnswerTooLarge
-from confman_tui.load.run_model import CAUSE_WORDS, OWN_CAUSES, Cause
+from confman_tui.load.http_client import ResponseTooLarge
+from confman_tui.load.run_model import CAUSE_TEXT, LOCAL_CAUSES, Cause
 from confman_tui.systems.interface import Meaning, Outcome
 
-_RESETS = (errno.ECONNRESET, errno.EPIPE, errno.ECONNABORTED, errno.ENOTCONN, errno.ESHUTDOWN)
-_OF_MEANING = {Meaning.NO_LEADER: Cause.NO_LEADER, Meaning.NOT_REPLICATED: Cause.NOT_REPLICATED}
-_EXPLAINED = (Cause.OTHER, Cause.ERROR_STATUS, Cause.THIS_MACHINE, *_OF_MEANING.values())
+_RESET_ERRNOS = (errno.ECONNRESET, errno.EPIPE, errno.ECONNABORTED, errno.ENOTCONN, errno.ESHUTDOWN)
+_CAUSE_BY_MEANING = {Meaning.NO_LEADER: Cause.NO_LEADER, Meaning.NOT_REPLICATED: Cause.NOT_REPLICATED}
+_CAUSES_WITH_DETAIL = (Cause.OTHER, Cause.ERROR_STATUS, Cause.THIS_MACHINE, *_CAUSE_BY_MEANING.values())
 """Causes for which each distinct error text gets its own row."""
 
 
@@ -35,7 +35,7 @@ class RequestFailure(Exception):
     def __init__(self, cause: Cause, detail: str = "", *, did_not_happen: bool = False, rejected: bool = False) -> None:
         super().__init__(cause, detail)
         self.cause = cause
-        self.text = f"{CAUSE_WORDS[cause]}: {detail}" if detail else CAUSE_WORDS[cause]
+        self.text = f"{CAUSE_TEXT[cause]}: {detail}" if detail else CAUSE_TEXT[cause]
         """The text under which this error is counted: the cause and, where known, the detail."""
         if cause is Cause.ERROR_STATUS:
             self.text = detail
@@ -45,7 +45,7 @@ class RequestFailure(Exception):
         """True when the request itself was wrong, such as too large."""
 
     def __repr__(self) -> str:
-        return self.text if self.cause in _EXPLAINED else CAUSE_WORDS[self.cause]
+        return self.text if self.cause in _CAUSES_WITH_DETAIL else CAUSE_TEXT[self.cause]
 
     __str__ = __repr__
 
@@ -53,55 +53,55 @@ class RequestFailure(Exception):
     def write_outcome(self) -> WriteOutcome:
         if not self.did_not_happen:
             return WriteOutcome.UNKNOWN
-        return WriteOutcome.NOT_SENT if self.cause in OWN_CAUSES else WriteOutcome.REFUSED
+        return WriteOutcome.NOT_SENT if self.cause in LOCAL_CAUSES else WriteOutcome.REFUSED
 
 
-def of_redirect(status: int, location: str) -> RequestFailure:
-    return RequestFailure(Cause.REDIRECTED_AWAY, f"{status} to {cleaned(location)}")
+def failure_from_redirect(status: int, location: str) -> RequestFailure:
+    return RequestFailure(Cause.REDIRECTED_AWAY, f"{status} to {format_location(location)}")
 
 
-def of_outcome(status: int, outcome: Outcome, node: str, *, grpc: bool = False) -> RequestFailure:
+def failure_from_response(status: int, outcome: Outcome, node: str, *, grpc: bool = False) -> RequestFailure:
     """Return the failure for a response other than 200 from the node with the short name ``node``.
 
     With ``grpc``, the status is only the HTTP equivalent of a gRPC code.
     """
     meaning, not_done, text = outcome
-    if meaning in _OF_MEANING:
-        failure = RequestFailure(_OF_MEANING[meaning], did_not_happen=not_done)
+    if meaning in _CAUSE_BY_MEANING:
+        failure = RequestFailure(_CAUSE_BY_MEANING[meaning], did_not_happen=not_done)
         if status == 503 and not grpc:
             failure.text = f"503 {failure.text}"  # as files have always had it
         return failure
-    words = f"{status} from {node}: {text}" if text else f"{status} from {node}"
+    detail = f"{status} from {node}: {text}" if text else f"{status} from {node}"
     return RequestFailure(
-        Cause.ERROR_STATUS, words, did_not_happen=not_done, rejected=not_done and meaning is Meaning.REJECTED
+        Cause.ERROR_STATUS, detail, did_not_happen=not_done, rejected=not_done and meaning is Meaning.REJECTED
     )
 
 
-def _of_grpc(error: GrpcError) -> RequestFailure:
+def _failure_from_grpc_error(error: GrpcError) -> RequestFailure:
     if isinstance(error, NotProcessedError):
-        failure = of_error(error.__cause__) if error.__cause__ else RequestFailure(Cause.RESET, str(error))
+        failure = failure_from_error(error.__cause__) if error.__cause__ else RequestFailure(Cause.RESET, str(error))
         failure.did_not_happen = True
         return failure
     cause = {TooLargeError: Cause.TOO_LARGE, MalformedError: Cause.OTHER}.get(type(error), Cause.RESET)
     return RequestFailure(cause, str(error))
 
 
-def of_error(error: BaseException) -> RequestFailure:
+def failure_from_error(error: BaseException) -> RequestFailure:
     if isinstance(error, RequestFailure):
         return error
     if isinstance(error, GrpcError):
-        return _of_grpc(error)
-    lack = lacking(error)
-    if lack is Lack.FILES:
+        return _failure_from_grpc_error(error)
+    limit = local_limit_of(error)
+    if limit is LocalLimit.FILES:
         return RequestFailure(Cause.OUT_OF_FILES, did_not_happen=True)
-    if lack is not None:
+    if limit is not None:
         # memory can also run out while the response is read
-        return RequestFailure(Cause.THIS_MACHINE, lack, did_not_happen=lack is not Lack.MEMORY)
+        return RequestFailure(Cause.THIS_MACHINE, limit, did_not_happen=limit is not LocalLimit.MEMORY)
     if isinstance(error, ConnectionRefusedError):
         return RequestFailure(Cause.REFUSED, did_not_happen=True)
     if isinstance(error, TimeoutError | gevent.Timeout):
         return RequestFailure(Cause.TIMEOUT)
-    if isinstance(error, AnswerTooLarge):
+    if isinstance(error, ResponseTooLarge):
         return RequestFailure(Cause.TOO_LARGE, str(error))
     if isinstance(error, HTTPConnectionClosed):
         return RequestFailure(Cause.RESET, "closed without an answer")
@@ -119,7 +119,7 @@ def of_error(error: BaseException) -> RequestFailure:
     if isinstance(error, ssl.SSLError):
         return RequestFailure(Cause.OTHER, "TLS error")
     if isinstance(error, OSError):
-        if error.errno in _RESETS:
+        if error.errno in _RESET_ERRNOS:
             return RequestFailure(Cause.RESET)
         return RequestFailure(Cause.OTHER, errno.errorcode.get(error.errno or 0, type(error).__name__))
     if isinstance(error, gevent.GreenletExit):

@@ -11,14 +11,16 @@ from collections.abc import Callable, Mapping
 from typing import Protocol
 
 from confman_tui.load.connection import ClientOptions
-from confman_tui.load.http_client import Answer
+from confman_tui.load.http_client import RawResponse
 from confman_tui.systems.interface import Request
 
 
-class AnyClient(Protocol):
+class RequestClient(Protocol):
     """Sends requests over HTTP or gRPC."""
 
-    def ask(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> Answer: ...
+    def send_request(
+        self, node: str, request: Request, identity: Mapping[str, str], deadline: float
+    ) -> RawResponse: ...
 
     def close(self) -> None: ...
 
@@ -26,15 +28,15 @@ class AnyClient(Protocol):
 class ClientPool:
     """A `RequestClient` that many greenlets of one thread share."""
 
-    def __init__(self, make_client: Callable[[ClientOptions], AnyClient], options: ClientOptions) -> None:
+    def __init__(self, make_client: Callable[[ClientOptions], RequestClient], options: ClientOptions) -> None:
         self._make_client, self._options = make_client, options
-        self._idle = defaultdict[str, list[AnyClient]](list)
+        self._idle = defaultdict[str, list[RequestClient]](list)
 
-    def ask(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> Answer:
+    def send_request(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> RawResponse:
         idle = self._idle[node]
         client = idle.pop() if idle else self._make_client(self._options)
         try:
-            return client.ask(node, request, identity, deadline)
+            return client.send_request(node, request, identity, deadline)
         finally:
             idle.append(client)
 

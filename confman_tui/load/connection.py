@@ -31,15 +31,15 @@ _READABLE = select.POLLIN | select.POLLPRI | select.POLLHUP | select.POLLERR
 class ClientOptions:
     """The limits, TLS context, headers and proxy of one user's client."""
 
-    most_bytes: int
+    max_body_bytes: int
     timeout_s: float
     tls: Callable[[], Any]
-    connect_s: float = CONNECTION_TIMEOUT_S
+    connect_timeout_s: float = CONNECTION_TIMEOUT_S
     headers: Mapping[str, str] = field(default_factory=dict)
     proxy: tuple[str, int] | None = None
 
 
-class _Pool(ConnectionPool):
+class _SocketOpener(ConnectionPool):
     """Opens sockets, trying first the host's address that last accepted a connection.
 
     The error that is raised is then that address's, and not that of an address where the node never listened.
@@ -47,7 +47,7 @@ class _Pool(ConnectionPool):
 
     tls: Any = None
     tunnel = False
-    _answered: Any = None
+    _last_good_address: Any = None
 
     def _resolve(self) -> list[Any]:
         host, port = self._connection_host, self._connection_port
@@ -55,29 +55,29 @@ class _Pool(ConnectionPool):
             # gevent would hand even an address to a thread, which adds milliseconds to the request
             return list(_getaddrinfo(host.encode(), port, type=socket.SOCK_STREAM, flags=socket.AI_NUMERICHOST))
         except socket.gaierror:
-            return sorted(super()._resolve(), key=lambda info: bool(info[-1] != self._answered))
+            return sorted(super()._resolve(), key=lambda info: bool(info[-1] != self._last_good_address))
 
     def _connect_socket(self, sock: Any, address: Any) -> Any:
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         sock.connect(address)
-        self._answered = address
+        self._last_good_address = address
         if self.tunnel:
             self._setup_proxy(sock)
         return sock if self.tls is None else self.tls.wrap_socket(sock, server_hostname=self._request_host)
 
 
-class Connection:
+class NodeSocket:
     """A socket to one node that can be reopened after it was closed. Deadlines use `time.perf_counter`."""
 
     def __init__(self, node: str, options: ClientOptions) -> None:
         parts = urlsplit(node)
         self.secure = parts.scheme == "https"
         address = parts.hostname or "", parts.port or (443 if self.secure else 80)
-        self._pool = _Pool(
+        self._pool = _SocketOpener(
             *(options.proxy or address),
             *address,
             size=1,
-            connection_timeout=options.connect_s,
+            connection_timeout=options.connect_timeout_s,
             network_timeout=options.timeout_s,
         )
         if self.secure:
@@ -85,7 +85,7 @@ class Connection:
         self.host = parts.netloc.rpartition("@")[2]
         self.socket: Any = None
         self._poll = _poll()
-        self._arrived: Any = None
+        self._read_watcher: Any = None
 
     def open(self) -> None:
         """Connect, closing any previous socket. Raises OSError."""
@@ -93,7 +93,7 @@ class Connection:
         sock = self.socket = self._pool.get_socket()
         self._poll = _poll()  # not `select`, which refuses file descriptors above 1,023
         self._poll.register(sock.fileno(), _READABLE)
-        self._arrived = gevent.get_hub().loop.io(sock.fileno(), 1)
+        self._read_watcher = gevent.get_hub().loop.io(sock.fileno(), 1)
 
     def is_readable(self) -> bool:
         return bool(self._poll.poll(0))
@@ -115,27 +115,27 @@ class Connection:
             self.socket.settimeout(_time_left(deadline))
         else:
             # to try to read first, as gevent's sockets do, costs a system call and an exception more
-            self._wait(_time_left(deadline))
+            self._wait_readable(_time_left(deadline))
         data: bytes = self.socket.recv(_RECEIVE_BYTES)
         return data
 
-    def _wait(self, seconds: float) -> None:
+    def _wait_readable(self, seconds: float) -> None:
         """Wait like `gevent.socket.wait`, but without creating a timeout, a waiter and an exception per call."""
         hub, resume = gevent.get_hub(), gevent.getcurrent().switch
         timer = hub.loop.timer(seconds, priority=-1)  # a response that is already there comes first
         try:
             timer.start(resume, False, update=True)
-            self._arrived.start(resume, True)
+            self._read_watcher.start(resume, True)
             if not hub.switch():
                 raise TimeoutError("timed out")
         finally:
-            self._arrived.stop()
+            self._read_watcher.stop()
             timer.close()
 
     def close(self) -> None:
         sock, self.socket = self.socket, None
         if sock is not None:
-            self._arrived.close()
+            self._read_watcher.close()
             self._pool.release_socket(sock)
 
 

@@ -25,27 +25,27 @@ from confman_tui.clients.tls import http2_context, make_context
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.history.operation import OperationSink
-from confman_tui.load.calls import call_makers, mixed
-from confman_tui.load.client_pool import AnyClient, ClientPool
+from confman_tui.load.calls import request_factories, weighted_mix
+from confman_tui.load.client_pool import ClientPool, RequestClient
 from confman_tui.load.connection import ClientOptions
-from confman_tui.load.entries import WriteMaker, reads_of
-from confman_tui.load.http_client import Client
+from confman_tui.load.entries import WriteMaker, seeded_key_reads
+from confman_tui.load.http_client import Http1Client
 from confman_tui.load.routing import Balancer
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.stalls import StallMeter
 from confman_tui.load.targets import ROUTES, TargetBoard, Targets
 from confman_tui.settings.scenarios import Reads, Routing, Target
-from confman_tui.settings.values import MAX_PAYLOAD, shown
+from confman_tui.settings.values import MAX_PAYLOAD, quote_input
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import GRPC
 from confman_tui.workloads.data.key_registry import read_registry
 
-_SIGN_EVERY_S = 0.05
+_MIN_TROUBLE_INTERVAL_S = 0.05
 """Limits trouble reports, because a failing cluster can produce thousands of failures a second."""
-_ITEM_BYTES = 1024
-_MOST_TEXTS = 40
+_MAX_LIST_ITEM_BYTES = 1024
+_MAX_ERROR_TEXTS = 40
 """Keeps a server that invents ever new error texts from filling the memory."""
 
 
@@ -62,7 +62,7 @@ class RunContext:
         self.observer = observer
         self.stock = stock
         self.credentials = Credentials(plan.access, plan.api_key)
-        self.make_client: Callable[[ClientOptions], AnyClient] = Client
+        self.make_client: Callable[[ClientOptions], RequestClient] = Http1Client
         if plan.access.protocol == GRPC:
             from confman_tui.load import grpc_client  # only now: protobuf costs each process memory
 
@@ -79,23 +79,23 @@ class RunContext:
         self.schedule = Schedule(plan.rate) if plan.rate is not None else None
         """When requests are due in an open loop; None in a closed loop."""
         self.writes = WriteMaker(plan, digests=observer is not None)
-        self.reads = reads_of(plan)
-        self.call_makers = call_makers(plan, self.reads, self.writes)
-        self.next_call = mixed(self.call_makers, plan.workload.mix)
+        self.reads = seeded_key_reads(plan)
+        self.request_factories = request_factories(plan, self.reads, self.writes)
+        self.next_request = weighted_mix(self.request_factories, plan.workload.mix)
         unknown = MAX_PAYLOAD if plan.keys and plan.write_share < 1 else 0
         growth = 2 if SYSTEMS[plan.access.system].facts.is_plugin else 1  # room for base64 or hex
-        self.most_bytes = entry_bytes(growth * max(plan.payload_bytes, plan.seeded_bytes or unknown))
+        self.max_body_bytes = entry_bytes(growth * max(plan.payload_bytes, plan.seeded_bytes or unknown))
         if plan.key_space is not None:
             # base64 adds a third to each value
-            self.most_bytes += max(1, plan.key_space.listed) * (plan.payload_bytes * 3 // 2 + _ITEM_BYTES)
+            self.max_body_bytes += max(1, plan.key_space.listed) * (plan.payload_bytes * 3 // 2 + _MAX_LIST_ITEM_BYTES)
         self._report_trouble: Callable[[str], None] | None = getattr(observer, "trouble", None)
-        self._reported = 0.0
+        self._trouble_reported_at = 0.0
         self._stopping = False
         self.in_flight: dict[int, float] = {}
         """User number → start of its request. A user has one at a time, so the first entry is the oldest."""
-        self._users = 0
-        self._texts: set[str] = set()
-        self._short: dict[str, str] = {}
+        self._next_user_number = 0
+        self._error_texts: set[str] = set()
+        self._short_names: dict[str, str] = {}
         if any(node.startswith("https:") for node in board.current.nodes):
             # reading the CAs must not count as the latency of the first requests; a wrong file fails those
             with suppress(UsageError):
@@ -114,7 +114,7 @@ class RunContext:
             self._ssl_context = make_context(self.plan.tls, SSLContext)
         return self._ssl_context
 
-    def target_of(self, location: str, node: str) -> str | None:
+    def redirect_target(self, location: str, node: str) -> str | None:
         """Return the node that a redirect from ``node`` leads to, or None if it must not be followed."""
         targets = self.board.current
         nodes = targets.nodes
@@ -148,51 +148,51 @@ class RunContext:
 
     def report_trouble(self, at: float, what: str) -> None:
         """Tell the observer of a request that is late or suggests an outage, at most twenty times a second."""
-        if self._report_trouble is not None and at - self._reported >= _SIGN_EVERY_S:
-            self._reported = at
+        if self._report_trouble is not None and at - self._trouble_reported_at >= _MIN_TROUBLE_INTERVAL_S:
+            self._trouble_reported_at = at
             self._report_trouble(what)
 
     def oldest_s(self, at: float) -> float:
         return max(0.0, at - next(iter(self.in_flight.values()), at))
 
-    def take_share(self, first_user: int, token: str) -> None:
+    def assign_worker_share(self, first_user: int, token: str) -> None:
         """Make this context one worker's part of a run.
 
         Its users are numbered from ``first_user``, so that all users together are spread over the nodes as in a single
         process, and its keys begin with ``token``.
         """
-        self._users = first_user
-        self.writes.take_token(token)
+        self._next_user_number = first_user
+        self.writes.set_key_token(token)
 
     def short_name(self, node: str) -> str:
         """Return the node's name in error texts, such as ``:6100``."""
-        if node not in self._short:
-            self._short = {node: full_name(node), **short_names(self.board.current.nodes)}
-        return self._short[node]
+        if node not in self._short_names:
+            self._short_names = {node: full_name(node), **short_names(self.board.current.nodes)}
+        return self._short_names[node]
 
-    def client_for_user(self, options: ClientOptions) -> AnyClient:
+    def client_for_user(self, options: ClientOptions) -> RequestClient:
         """Return a new client or, in an open loop, the pool that all users share."""
         if self.schedule is None:
             return self.make_client(options)
         self._pool = self._pool or ClientPool(self.make_client, options)
         return self._pool
 
-    def enrol(self) -> int:
-        number = self._users
-        self._users = number + 1
+    def allocate_user_number(self) -> int:
+        number = self._next_user_number
+        self._next_user_number = number + 1
         return number
 
-    def bounded(self, text: str) -> bool:
+    def admit_error_text(self, text: str) -> bool:
         """Register an error text, and return whether it is among the run's first `_MAX_ERROR_TEXTS` distinct texts."""
-        if text in self._texts:
+        if text in self._error_texts:
             return True
-        if len(self._texts) >= _MOST_TEXTS:
+        if len(self._error_texts) >= _MAX_ERROR_TEXTS:
             return False
-        self._texts.add(text)
+        self._error_texts.add(text)
         return True
 
 
-def from_variables(variables: Mapping[str, str], host: str, *, reads: bool, writes: bool) -> RunContext:
+def context_from_variables(variables: Mapping[str, str], host: str, *, reads: bool, writes: bool) -> RunContext:
     """Build the context of a stock ``locust`` run. Raises UsageError if a BENCH_ variable is missing or wrong."""
     needed = ["BENCH_API_KEY"]
     if reads:
@@ -209,7 +209,7 @@ def from_variables(variables: Mapping[str, str], host: str, *, reads: bool, writ
     size = variables.get("BENCH_PAYLOAD_SIZE", "").strip() or "1024"
     if not size.isascii() or not size.isdigit() or not 0 < int(size) <= MAX_PAYLOAD:
         raise UsageError(f"BENCH_PAYLOAD_SIZE is {size!r}; allowed is a number of bytes from 1 to 50000000.")
-    namespaces = _namespaces(variables.get("BENCH_NAMESPACES", "")) if writes else ()
+    namespaces = _parse_namespaces(variables.get("BENCH_NAMESPACES", "")) if writes else ()
     node = host.rstrip("/")
     plan = RunPlan(
         scenario="",
@@ -225,10 +225,10 @@ def from_variables(variables: Mapping[str, str], host: str, *, reads: bool, writ
     return RunContext(plan, TargetBoard(Targets(node, (node,), node, (node,))), stock=True)
 
 
-_NAMESPACE = r"[A-Za-z0-9][A-Za-z0-9._/-]{0,252}"
+_NAMESPACE_PATTERN = r"[A-Za-z0-9][A-Za-z0-9._/-]{0,252}"
 
 
-def _namespaces(text: str) -> tuple[str, ...]:
+def _parse_namespaces(text: str) -> tuple[str, ...]:
     """Parse BENCH_NAMESPACES: a JSON list, as the original suite writes it, or comma-separated. Raises UsageError."""
     allowed = (
         'allowed is a JSON list of names, such as ["bench-small-000"], or names separated by commas; '
@@ -242,14 +242,14 @@ def _namespaces(text: str) -> tuple[str, ...]:
             raise UsageError(f"BENCH_NAMESPACES begins like a JSON list but is not a valid one; {allowed}.") from None
     named = [name.strip() if isinstance(name, str) else name for name in names]
     for name in named:
-        if name != "" and not (isinstance(name, str) and re.fullmatch(_NAMESPACE, name)):
-            raise UsageError(f"BENCH_NAMESPACES: {shown(str(name))} is not a valid namespace name; {allowed}.")
+        if name != "" and not (isinstance(name, str) and re.fullmatch(_NAMESPACE_PATTERN, name)):
+            raise UsageError(f"BENCH_NAMESPACES: {quote_input(str(name))} is not a valid namespace name; {allowed}.")
     if not any(named):
         raise UsageError(f"BENCH_NAMESPACES names no namespace; {allowed}.")
     return tuple(dict.fromkeys(name for name in named if name))
 
 
-def inject(environment: Any, context: RunContext) -> None:
+def attach_context(environment: Any, context: RunContext) -> None:
     environment.run_context = context
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 
-def waited_s(thread: int) -> float | None:
+def run_queue_wait_s(thread: int) -> float | None:
     """Return the seconds that a thread of this process has waited for a core, or None where that is unavailable.
 
     ``thread`` is a `threading.get_native_id`. Linux's schedstat holds the ns spent running, then those spent waiting.

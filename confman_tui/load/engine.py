@@ -16,10 +16,10 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from confman_tui.clients.redirects import NO_OTHERS
+from confman_tui.clients.redirects import NO_ALIASES
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.locust_logs import LogCapture
-from confman_tui.load.locust_setup import prepare
+from confman_tui.load.locust_setup import prepare_locust
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.workers.plan import WaitProgress, WorkerPlan
@@ -47,28 +47,28 @@ class Engine:
         self._commands: deque[Callable[[], None]] = deque()
         self._wake: Any = None
         self._thread: threading.Thread | None = None
-        self._up = threading.Event()
+        self._started = threading.Event()
         self._lock = threading.Lock()
         self._closing = False
         self._run: Any = None
         """The current run, of any kind. Only the engine's thread changes this and the next two."""
         self._master: Master | None = None
         self._locustfile: LocustfileRun | None = None
-        self._worker_wait = False
+        self._waiting_for_workers = False
         self.on_trouble: Callable[[str], None] = lambda sentence: None
         """Called with a message, on the engine's thread, as soon as a worker dies, is late or is refused."""
-        self._failed: BaseException | None = None
+        self._fatal_error: BaseException | None = None
 
     def start(self) -> None:
-        prepare()
+        prepare_locust()
         with self._lock:
             if self._thread is not None:
                 return
             self._logs.install()
-            thread = threading.Thread(target=self._live, name="load-engine", daemon=True)
+            thread = threading.Thread(target=self._thread_main, name="load-engine", daemon=True)
             thread.start()
             self._thread = thread
-        self._up.wait()
+        self._started.wait()
 
     def run(
         self,
@@ -85,7 +85,7 @@ class Engine:
         """
         future: Future[RunOutcome] = Future()
         future.set_running_or_notify_cancel()
-        self._post(partial(self._begin, plan, on_sample, observer, future), future)
+        self._post(partial(self._begin_run, plan, on_sample, observer, future), future)
         return future
 
     @property
@@ -102,7 +102,7 @@ class Engine:
         """
         future: Future[str] = Future()
         future.set_running_or_notify_cancel()
-        self._post(partial(self._begin_waiting, plan, on_wait, future), future)
+        self._post(partial(self._begin_worker_wait, plan, on_wait, future), future)
         return future
 
     def load_locustfile(self, plan: RunPlan, registry_file: str) -> Future[str]:
@@ -112,7 +112,7 @@ class Engine:
         """
         future: Future[str] = Future()
         future.set_running_or_notify_cancel()
-        self._post(partial(self._begin_loading, plan, registry_file, future), future)
+        self._post(partial(self._begin_locustfile_load, plan, registry_file, future), future)
         return future
 
     def stop_run(self, *, within_s: float | None = None) -> None:
@@ -133,7 +133,7 @@ class Engine:
         leader: str | None,
         ready: tuple[str, ...],
         nodes: tuple[str, ...] = (),
-        others: Mapping[str, str] = NO_OTHERS,
+        others: Mapping[str, str] = NO_ALIASES,
     ) -> None:
         """Set the leader and the nodes that serve reads, from each user's next request on. Allows one caller only.
 
@@ -179,11 +179,11 @@ class Engine:
                 wake.send()
                 return
         if future is not None:
-            future.set_exception(self._failed or EngineClosedError("the load engine does not run"))
+            future.set_exception(self._fatal_error or EngineClosedError("the load engine does not run"))
 
     # from here on: the engine's thread
 
-    def _live(self) -> None:
+    def _thread_main(self) -> None:
         import gevent
         from gevent.event import Event
 
@@ -196,15 +196,15 @@ class Engine:
         wake.start(wanted.set)
         with self._lock:
             self._wake = wake
-        self._up.set()
+        self._started.set()
         try:
-            while not (self._closing and self._run is None and not self._worker_wait and not self._commands):
+            while not (self._closing and self._run is None and not self._waiting_for_workers and not self._commands):
                 wanted.wait()
                 wanted.clear()
                 while self._commands:
                     self._commands.popleft()()
         except BaseException as error:
-            self._failed = error
+            self._fatal_error = error
         finally:
             with self._lock:
                 self._wake = None
@@ -221,7 +221,7 @@ class Engine:
 
     def _stop_all(self, within_s: float | None = None) -> None:
         if self._master is not None:
-            self._master.cancel()
+            self._master.cancel_wait()
         if self._run is not None:
             self._run.stop(within_s)
         elif self._locustfile is not None:
@@ -232,11 +232,11 @@ class Engine:
         if set_targets is not None:
             set_targets(self._board.current)
 
-    def _is_free(self, future: Future[Any]) -> bool:
+    def _check_idle(self, future: Future[Any]) -> bool:
         """Return whether a run or a wait may begin; if not, fail ``future`` with the reason."""
         if self._closing:
             future.set_exception(EngineClosedError("the load engine has ended"))
-        elif self._run is not None or self._worker_wait:
+        elif self._run is not None or self._waiting_for_workers:
             future.set_exception(EngineBusyError("a run is already in progress"))
         else:
             return True
@@ -253,56 +253,58 @@ class Engine:
             self._master = Master(plan, lambda sentence: self.on_trouble(sentence))
         return self._master
 
-    def _begin_waiting(self, plan: WorkerPlan, on_wait: Callable[[WaitProgress], None], future: Future[str]) -> None:
-        if not self._is_free(future):
+    def _begin_worker_wait(
+        self, plan: WorkerPlan, on_wait: Callable[[WaitProgress], None], future: Future[str]
+    ) -> None:
+        if not self._check_idle(future):
             return
         try:
             master = self._master_for(plan)
         except Exception as error:
             future.set_exception(error)
             return
-        master.allow()
-        self._worker_wait = True
+        master.reset_cancel()
+        self._waiting_for_workers = True
 
         def waited() -> str:
             master.wait_for_workers(on_wait)
             return master.address
 
-        self._do(waited, future)
+        self._spawn_for_future(waited, future)
 
-    def _begin_loading(self, plan: RunPlan, registry_file: str, future: Future[str]) -> None:
+    def _begin_locustfile_load(self, plan: RunPlan, registry_file: str, future: Future[str]) -> None:
         from confman_tui.load.locustfiles.run import LocustfileRun
 
-        if not self._is_free(future):
+        if not self._check_idle(future):
             return
         if self._locustfile is not None:
             self._locustfile.close()
         self._locustfile = LocustfileRun(self._board, lambda sentence: self.on_trouble(sentence))
-        self._worker_wait = True
-        self._do(partial(self._locustfile.load, plan, registry_file), future)
+        self._waiting_for_workers = True
+        self._spawn_for_future(partial(self._locustfile.load, plan, registry_file), future)
 
-    def _begin(
+    def _begin_run(
         self,
         plan: RunPlan,
         on_sample: Callable[[SecondSample], None],
         observer: OperationSink | None,
         future: Future[RunOutcome],
     ) -> None:
-        if not self._is_free(future):
+        if not self._check_idle(future):
             return
         try:
             self._run = self._make_run(plan, on_sample, observer)
         except Exception as error:
             future.set_exception(error)
             return
-        self._do(self._run.execute, future)
+        self._spawn_for_future(self._run.execute, future)
 
-    def _do(self, work: Callable[[], Any], future: Future[Any]) -> None:
+    def _spawn_for_future(self, work: Callable[[], Any], future: Future[Any]) -> None:
         import gevent
         from gevent.util import wrap_errors
 
         def end(greenlet: Any) -> None:
-            self._run, self._worker_wait = None, False
+            self._run, self._waiting_for_workers = None, False
             if isinstance(greenlet.value, BaseException):
                 future.set_exception(greenlet.value)
             else:

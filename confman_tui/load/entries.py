@@ -8,7 +8,7 @@ from functools import partial
 
 from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome, bytes_digest
-from confman_tui.load.payloads import maker_of
+from confman_tui.load.payloads import payload_factory
 from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.systems import SYSTEMS
@@ -16,17 +16,17 @@ from confman_tui.systems.interface import KnownValue, Read, Request, Writer
 from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.keyspace import weighted
 
-_MOST_BYTES = 32 * 1024 * 1024
+_MAX_TOTAL_COMPARED_BYTES = 32 * 1024 * 1024
 """The memory for expected values. Beyond it, only the beginning and the length of each value are compared."""
-_LEAST_BYTES = 64
+_MIN_COMPARED_BYTES = 64
 _TOKEN_DIGITS = 5
 
 _next_token = random.SystemRandom().randrange(16**_TOKEN_DIGITS)
 
 
-def reads_of(plan: RunPlan) -> tuple[Read, ...]:
+def seeded_key_reads(plan: RunPlan) -> tuple[Read, ...]:
     system, size = SYSTEMS[plan.access.system], plan.seeded_bytes
-    compared = max(_LEAST_BYTES, _MOST_BYTES // max(len(plan.keys), 1))
+    compared = max(_MIN_COMPARED_BYTES, _MAX_TOTAL_COMPARED_BYTES // max(len(plan.keys), 1))
     return tuple(
         system.read(
             *(namespace, key, KnownValue(size, partial(seeded_value, namespace, key)) if size else None),
@@ -37,7 +37,7 @@ def reads_of(plan: RunPlan) -> tuple[Read, ...]:
     )
 
 
-def take_token(keys: Iterable[tuple[str, str]]) -> str:
+def new_key_token(keys: Iterable[tuple[str, str]]) -> str:
     """Return five hex digits that no other run of this process uses and no seeded key begins with."""
     global _next_token
     seeded = {key[4 : 4 + _TOKEN_DIGITS] for _namespace, key in keys}
@@ -76,12 +76,12 @@ class Write(Mutation):
 
     def __init__(self, namespace: str, unique: str, writer: Writer, value: bytes, digest: int) -> None:
         """``value`` is already encoded for the system."""
-        path, body, self._proof = writer(unique, value)
+        path, body, self._confirmation = writer(unique, value)
         self._writer = writer
         super().__init__(namespace, f"key-{unique}", Request(writer.method, path, body, writer.headers), digest)
 
     def is_in(self, body: bytes | None) -> bool:
-        return self._writer.is_done(body, self._proof)
+        return self._writer.is_done(body, self._confirmation)
 
 
 class WriteMaker:
@@ -91,18 +91,20 @@ class WriteMaker:
         """``digests``: whether the writes are recorded in a ledger, which needs their digests."""
         system = SYSTEMS[plan.access.system]
         self._writers = tuple((name, system.writer(name, "key-")) for name in plan.namespaces)
-        self._token = take_token(plan.keys)
+        self._token = new_key_token(plan.keys)
         self._sequence = 0
         sizes = plan.workload.sizes(plan.payload_bytes)
-        makers = [maker_of(plan.payload_kind, size) for size in sizes]
+        makers = [payload_factory(plan.payload_kind, size) for size in sizes]
         draw = weighted(makers, sizes.values())
         self.payload = makers[0] if len(makers) == 1 else lambda digits: draw()(digits)
         """Makes a value of one of the workload's sizes."""
         self._encoded = system.encoded
-        self._digests = digests
-        self._same = self._value(b"") if plan.payload_kind is PayloadKind.SAME and len(sizes) == 1 else None
+        self._computes_digests = digests
+        self._constant_value = (
+            self._make_value(b"") if plan.payload_kind is PayloadKind.SAME and len(sizes) == 1 else None
+        )
 
-    def take_token(self, token: str) -> None:
+    def set_key_token(self, token: str) -> None:
         self._token = token
 
     def next(self) -> Write:
@@ -110,13 +112,13 @@ class WriteMaker:
         self._sequence = number + 1
         unique = f"{self._token}{number:07x}"
         namespace, writer = self._writers[number % len(self._writers)]
-        return Write(namespace, unique, writer, *(self._same or self._value(unique.encode())))
+        return Write(namespace, unique, writer, *(self._constant_value or self._make_value(unique.encode())))
 
     def next_value(self) -> tuple[bytes, int]:
         """Return an encoded value that no other write has, and its digest."""
         self._sequence += 1
-        return self._value(f"{self._token}{self._sequence:07x}".encode())
+        return self._make_value(f"{self._token}{self._sequence:07x}".encode())
 
-    def _value(self, digits: bytes) -> tuple[bytes, int]:
+    def _make_value(self, digits: bytes) -> tuple[bytes, int]:
         value = self.payload(digits)
-        return self._encoded(value), bytes_digest(value) if self._digests else 0
+        return self._encoded(value), bytes_digest(value) if self._computes_digests else 0

@@ -5,23 +5,27 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from confman_tui.load.run_model import CAUSE_WORDS, Cause
+from confman_tui.load.run_model import CAUSE_TEXT, Cause
 
-_MOST_TEXTS = 5
-_STATUS = re.compile(r"\d{3} from ")
+_MAX_ROWS_PER_CAUSE = 5
+_STATUS_TEXT_PATTERN = re.compile(r"\d{3} from ")
 
 
 def failure_rows(failed: Mapping[Cause, int], texts: Mapping[str, int]) -> list[tuple[str, int]]:
     rows = []
     for cause, count in sorted(failed.items(), key=lambda item: list(Cause).index(item[0])):
         if cause in (Cause.ERROR_STATUS, Cause.THIS_MACHINE, Cause.OTHER):
-            own = sorted((item for item in texts.items() if _is_of(cause, item[0])), key=lambda item: -item[1])
-            rows += own[:_MOST_TEXTS]
-            count -= sum(number for _text, number in own[:_MOST_TEXTS])
+            own = sorted(
+                (item for item in texts.items() if _text_matches_cause(cause, item[0])), key=lambda item: -item[1]
+            )
+            rows += own[:_MAX_ROWS_PER_CAUSE]
+            count -= sum(number for _text, number in own[:_MAX_ROWS_PER_CAUSE])
         if count > 0:
-            rows.append((CAUSE_WORDS[cause], count))
+            rows.append((CAUSE_TEXT[cause], count))
     return rows
 
 
-def _is_of(cause: Cause, text: str) -> bool:
-    return text.startswith(f"{CAUSE_WORDS[cause]}: ") or (cause is Cause.ERROR_STATUS and bool(_STATUS.match(text)))
+def _text_matches_cause(cause: Cause, text: str) -> bool:
+    return text.startswith(f"{CAUSE_TEXT[cause]}: ") or (
+        cause is Cause.ERROR_STATUS and bool(_STATUS_TEXT_PATTERN.match(text))
+    )

@@ -16,7 +16,7 @@ with warnings.catch_warnings():
 
 LOWEST_US = 1
 HIGHEST_US = 60_000_000
-DIGITS = 3
+SIGNIFICANT_DIGITS = 3
 _EXACT_BELOW_US = 2_048
 
 
@@ -42,14 +42,14 @@ class LatencyCounts:
         self._greatest = max(self._greatest, max(more))
         # _bucket_width_log2, inlined: this loop holds up the users at each second's end
         counts, bits = self._counts, _EXACT_BELOW_US.bit_length() - 1
-        held = counts.get
+        count_of = counts.get
         for value, count in more.items():
             if value < _EXACT_BELOW_US:
-                counts[value] = held(value, 0) + count
+                counts[value] = count_of(value, 0) + count
             else:
                 shift = value.bit_length() - bits
-                slot = value >> shift << shift
-                counts[slot] = held(slot, 0) + count
+                bucket = value >> shift << shift
+                counts[bucket] = count_of(bucket, 0) + count
 
     @property
     def total(self) -> int:
@@ -73,13 +73,13 @@ class LatencyCounts:
         """Return nearest-rank percentiles: each bucket's upper bound, capped at the maximum. Raises ValueError if
         empty."""
         found = nearest_ranks(self._counts, percents)
-        return [min(slot + (1 << _shift(slot)) - 1, self._greatest) for slot in found]
+        return [min(bucket + (1 << _bucket_width_log2(bucket)) - 1, self._greatest) for bucket in found]
 
     def histogram(self) -> HdrHistogram:
         return histogram_of(self._counts)
 
 
-def _shift(value: int) -> int:
+def _bucket_width_log2(value: int) -> int:
     """Return log2 of the width of the value's bucket, which begins at a multiple of that width.
 
     A histogram from 1 with 3 digits has a bucket for each value below 2,048, and 1,024 for each doubling from there on
@@ -93,7 +93,7 @@ def histogram_of(latencies: Mapping[int, int]) -> HdrHistogram:
 
     The buckets are filled directly, since HdrHistogram's own recording takes several Python calls per value.
     """
-    whole = HdrHistogram(LOWEST_US, HIGHEST_US, DIGITS)
+    whole = HdrHistogram(LOWEST_US, HIGHEST_US, SIGNIFICANT_DIGITS)
     if not latencies:
         return whole
     counts, bits, half = whole.counts, _EXACT_BELOW_US.bit_length() - 1, _EXACT_BELOW_US // 2
@@ -133,7 +133,7 @@ def decode(text: str) -> HdrHistogram:
     return HdrHistogram.decode(text)
 
 
-def slots_of(text: str) -> dict[int, int]:
+def decode_buckets(text: str) -> dict[int, int]:
     """Return an encoded histogram's counts by each bucket's upper bound in µs, in ascending order."""
     return {
         int(step.value_iterated_to): int(step.count_added_in_this_iter_step)

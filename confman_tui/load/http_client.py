@@ -16,19 +16,19 @@ from typing import Any
 import httptools
 from geventhttpclient.response import HTTPConnectionClosed, HTTPParseError
 
-from confman_tui.load.connection import ClientOptions, Connection
+from confman_tui.load.connection import ClientOptions, NodeSocket
 from confman_tui.systems.interface import Request
 
-HEADER_BYTES = 32 * 1024
+MAX_HEADER_BYTES = 32 * 1024
 """Size limit of a response before its body, interim responses included; those of nodes have some 300 bytes."""
-_CACHED_HEADS = 64
+_MAX_CACHED_HEADER_SETS = 64
 
 
-class AnswerTooLarge(HTTPParseError):
+class ResponseTooLarge(HTTPParseError):
     """A response exceeds one of its bounds; the text says which."""
 
 
-class Answer:
+class RawResponse:
     """A complete response."""
 
     __slots__ = ("content", "fields", "status_code")
@@ -51,15 +51,15 @@ class Answer:
         ]
 
 
-class _HttpConnection(Connection):
+class _HttpConnection(NodeSocket):
     """An HTTP/1.1 connection to one node. httptools' parser calls the ``on_`` methods."""
 
     def __init__(self, node: str, options: ClientOptions) -> None:
         super().__init__(node, options)
-        self._most_bytes = options.most_bytes
+        self._max_body_bytes = options.max_body_bytes
         self._origin = f"http://{self.host}" if options.proxy and not self.secure else ""
         self._parser: Any = None
-        self._answer: Answer | None = None
+        self._response: RawResponse | None = None
         self._fields: dict[bytes, bytes] = {}
         self._body: list[bytes] = []
         self.on_body = self._body.append
@@ -67,11 +67,11 @@ class _HttpConnection(Connection):
         """0 until the headers are complete."""
         self._keep_alive = False
 
-    def ask(self, request: Request, lines: bytes, deadline: float) -> Answer:
+    def send_request(self, request: Request, lines: bytes, deadline: float) -> RawResponse:
         method, path, body, _ = request
         start = f"{method} {self._origin}{path} HTTP/1.1\r\nHost: {self.host}".encode("ascii")
         end = b"\r\n\r\n" if body is None else b"\r\nContent-Length: %d\r\n\r\n%b" % (len(body), body)
-        self._answer, self._status, self._keep_alive = None, 0, False
+        self._response, self._status, self._keep_alive = None, 0, False
         try:
             # an idle connection that is readable was closed, or brings what belongs to no request
             if self.socket is None or self.is_readable():
@@ -87,34 +87,34 @@ class _HttpConnection(Connection):
             if not self._keep_alive:
                 self.close()
 
-    def _read(self, deadline: float) -> Answer:
-        seen = 0
-        while self._answer is None:
-            if seen > HEADER_BYTES and self._status < 200:
-                raise AnswerTooLarge(f"more than {HEADER_BYTES // 1024} KB of headers")
+    def _read(self, deadline: float) -> RawResponse:
+        received_bytes = 0
+        while self._response is None:
+            if received_bytes > MAX_HEADER_BYTES and self._status < 200:
+                raise ResponseTooLarge(f"more than {MAX_HEADER_BYTES // 1024} KB of headers")
             try:
                 data = self.receive(deadline)
             except ConnectionResetError:
-                if seen:
+                if received_bytes:
                     raise
                 data = b""
             if not data:
-                return self._ended_by_close(seen)
-            seen += len(data)
-            if seen > HEADER_BYTES + self._most_bytes:
-                raise AnswerTooLarge("a body larger than any key with its value")
+                return self._response_at_eof(received_bytes)
+            received_bytes += len(data)
+            if received_bytes > MAX_HEADER_BYTES + self._max_body_bytes:
+                raise ResponseTooLarge("a body larger than any key with its value")
             self._parser.feed_data(data)
-        return self._answer
+        return self._response
 
-    def _ended_by_close(self, seen: int) -> Answer:
-        if not seen:
+    def _response_at_eof(self, received_bytes: int) -> RawResponse:
+        if not received_bytes:
             raise HTTPConnectionClosed("connection closed.")
         if self._status < 200 or self._fields.keys() & {b"content-length", b"transfer-encoding"}:
             raise HTTPParseError("connection closed before the end of the response")
-        return Answer(self._status, b"".join(self._body), self._fields)
+        return RawResponse(self._status, b"".join(self._body), self._fields)
 
     def on_message_begin(self) -> None:
-        if self._answer is not None:
+        if self._response is not None:
             raise ValueError("more than one response")
         self._fields, self._status = {}, 0
         self._body.clear()
@@ -129,20 +129,20 @@ class _HttpConnection(Connection):
 
     def on_message_complete(self) -> None:
         if self._status >= 200:  # otherwise an interim response
-            self._answer = Answer(self._status, b"".join(self._body), self._fields)
+            self._response = RawResponse(self._status, b"".join(self._body), self._fields)
             self._keep_alive = self._parser.should_keep_alive()
 
 
-class Client:
+class Http1Client:
     """Sends one user's requests, one at a time."""
 
     def __init__(self, options: ClientOptions) -> None:
         self._options = options
         self._connections: dict[str, _HttpConnection] = {}
-        self._lines: dict[tuple[int, int], tuple[bytes, object]] = {}
+        self._header_lines: dict[tuple[int, int], tuple[bytes, object]] = {}
         """Encoded headers by the ids of their source mappings, which are referenced so that their ids aren't reused."""
 
-    def ask(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> Answer:
+    def send_request(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> RawResponse:
         """Send a request once to a base URL and read its response by ``deadline`` (`time.perf_counter`).
 
         ``identity`` holds the headers with the API key or token. Raises OSError or HTTPParseError, and closes the
@@ -151,17 +151,19 @@ class Client:
         connection = self._connections.get(node)
         if connection is None:
             connection = self._connections[node] = _HttpConnection(node, self._options)
-        lines = self._lines.get((id(identity), id(request.headers))) or self._encode(identity, request.headers)
-        return connection.ask(request, lines[0], deadline)
+        lines = self._header_lines.get((id(identity), id(request.headers))) or self._encode_headers(
+            identity, request.headers
+        )
+        return connection.send_request(request, lines[0], deadline)
 
-    def _encode(self, identity: Mapping[str, str], own: Mapping[str, str]) -> tuple[bytes, object]:
+    def _encode_headers(self, identity: Mapping[str, str], own: Mapping[str, str]) -> tuple[bytes, object]:
         headers = {**self._options.headers, **identity, **own}
         text = "".join(f"\r\n{name}: {value}" for name, value in headers.items())
         if text.count("\n") != len(headers) or text.count("\r") != len(headers):
             raise ValueError("a header with a line break")
-        if len(self._lines) >= _CACHED_HEADS:
-            self._lines.clear()
-        lines = self._lines[id(identity), id(own)] = text.encode("latin-1"), (identity, own)
+        if len(self._header_lines) >= _MAX_CACHED_HEADER_SETS:
+            self._header_lines.clear()
+        lines = self._header_lines[id(identity), id(own)] = text.encode("latin-1"), (identity, own)
         return lines
 
     def close(self) -> None:

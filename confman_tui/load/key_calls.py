@@ -12,7 +12,7 @@ from confman_tui.systems.interface import Entry, Listing, Meaning, Outcome, Read
 from confman_tui.workloads.keyspace import KeySpace, key_chooser
 
 
-class KeyCalls:
+class KeyRequests:
     """Builds one process's key requests. A missing key is a failure unless the workload deletes keys."""
 
     def __init__(self, plan: RunPlan, keys: KeySpace, writes: WriteMaker) -> None:
@@ -21,12 +21,12 @@ class KeyCalls:
         self._keys = keys
         self._writes = writes
         self._choose = key_chooser(keys.count, plan.workload.distribution)
-        self._deletes = OperationKind.DELETE in plan.workload.mix
+        self._workload_deletes = OperationKind.DELETE in plan.workload.mix
         self._writers = {namespace: self._system.writer(namespace, "") for namespace in keys.namespaces}
 
     def get(self) -> Read | _OptionalRead:
         read = self._system.read(*self._keys.key(self._choose()), consistency=self._consistency)
-        return _OptionalRead(read) if self._deletes else read
+        return _OptionalRead(read) if self._workload_deletes else read
 
     def overwrite(self) -> Mutation:
         """Return a write of a unique value, so that verification can tell which write a key holds."""
@@ -36,10 +36,10 @@ class KeyCalls:
     def delete(self) -> Mutation:
         return _Delete(self._system, *self._keys.key(self._choose()))
 
-    def list(self) -> _List:
+    def list(self) -> _ListRequest:
         keys = self._keys
-        counts = range(0 if self._deletes else keys.listed, keys.listed + 1)
-        return _List(self._system.entries(keys.namespaces.listed), keys, counts)
+        counts = range(0 if self._workload_deletes else keys.listed, keys.listed + 1)
+        return _ListRequest(self._system.entries(keys.namespaces.listed), keys, counts)
 
 
 class _OptionalRead:
@@ -63,12 +63,12 @@ class _Overwrite(Mutation):
     kind = Kind.OVERWRITE
 
     def __init__(self, namespace: str, key: str, writer: Writer, value: bytes, digest: int) -> None:
-        path, body, self._proof = writer(key, value)
+        path, body, self._confirmation = writer(key, value)
         self._writer = writer
         super().__init__(namespace, key, Request(writer.method, path, body, writer.headers), digest)
 
     def is_in(self, body: bytes | None) -> bool:
-        return self._writer.is_done(body, self._proof)
+        return self._writer.is_done(body, self._confirmation)
 
 
 class _Delete(Mutation):
@@ -88,7 +88,7 @@ class _Delete(Mutation):
         return outcome.meaning in (Meaning.DONE, Meaning.MISSING)
 
 
-class _List:
+class _ListRequest:
     """A list request whose response must hold a plausible number of this run's keys."""
 
     def __init__(self, listing: Listing[Entry], keys: KeySpace, counts: range) -> None:
@@ -96,14 +96,14 @@ class _List:
         self.request = listing.request
         self._listing = listing
         self._token = keys.token
-        self._counts = counts
+        self._plausible_counts = counts
 
     def is_in(self, body: bytes | None) -> bool:
         try:
             entries = (*self._listing.feed(body or b""), *self._listing.end())
         except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
             return False
-        return sum(self._token in entry.key for entry in entries) in self._counts
+        return sum(self._token in entry.key for entry in entries) in self._plausible_counts
 
     def expects(self, outcome: Outcome, body: bytes) -> bool:
-        return outcome.meaning is Meaning.MISSING and 0 in self._counts
+        return outcome.meaning is Meaning.MISSING and 0 in self._plausible_counts

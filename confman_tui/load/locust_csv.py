@@ -32,13 +32,13 @@ class CsvFiles:
         self._writer: Any = None
         self.error = ""
         """Why the files could not be written; empty without an error."""
-        _sweep(prefix)
+        _remove_stale_parts(prefix)
         try:
             self._writer = StatsCSVFileWriter(
                 environment, PERCENTILES_TO_REPORT, str(self._temporary), full_history=full_history
             )
         except OSError as error:
-            self._fail(error)
+            self._record_error(error)
 
     def write_each_second(self) -> None:
         if self._writer is None:
@@ -46,7 +46,7 @@ class CsvFiles:
         try:
             self._writer.stats_writer()
         except OSError as error:
-            self._fail(error)
+            self._record_error(error)
 
     def finish(self) -> tuple[Path, ...]:
         """Write the last rows, which Locust's loop leaves out, and rename the files; returns their final paths.
@@ -74,7 +74,7 @@ class CsvFiles:
             for suffix, path in zip(SUFFIXES, final, strict=True):
                 os.replace(f"{self._temporary}{suffix}", path)  # noqa: PTH105 (the temporary name is a prefix)
         except OSError as error:
-            self._fail(error)
+            self._record_error(error)
             self.discard()
             return ()
         self._writer = None
@@ -95,13 +95,13 @@ class CsvFiles:
             with contextlib.suppress(OSError):
                 Path(f"{self._temporary}{suffix}").unlink()
 
-    def _fail(self, error: OSError) -> None:
+    def _record_error(self, error: OSError) -> None:
         if not self.error:
             reason = error.strerror or type(error).__name__
             self.error = f"Locust's CSV files {self._prefix.name}_*.csv were not written: {reason}."
 
 
-def _sweep(prefix: Path) -> None:
+def _remove_stale_parts(prefix: Path) -> None:
     with contextlib.suppress(OSError):
         for path in prefix.parent.iterdir():
             match = re.fullmatch(rf"\.{re.escape(prefix.name)}\.(\d+)\.part(?:{'|'.join(SUFFIXES)})", path.name)

@@ -53,7 +53,9 @@ def users_dispatcher(master: Any) -> Any:
 
 
 @contextlib.contextmanager
-def sockets(*, server: Callable[..., Any] | None = None, client: Callable[..., Any] | None = None) -> Iterator[None]:
+def replaced_sockets(
+    *, server: Callable[..., Any] | None = None, client: Callable[..., Any] | None = None
+) -> Iterator[None]:
     """Within this context, a new `MasterRunner` gets its socket from ``server`` and a new `WorkerRunner` from
     ``client``, both called as Locust calls its own. No other thread may create a runner meanwhile. Unnecessary once a
     runner takes its socket as an argument."""

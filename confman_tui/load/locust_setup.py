@@ -17,7 +17,7 @@ from types import ModuleType
 _prepared = False
 
 
-def prepare() -> None:
+def prepare_locust() -> None:
     """Import Locust as this program needs it: no monkey patching, signal handlers as before.
 
     Only the main thread can do this, since importing Locust registers a signal handler. Doing it again does nothing.
@@ -32,7 +32,7 @@ def prepare() -> None:
     handler_before = signal.getsignal(signal.SIGWINCH)
     os.environ[variable] = "1"
     try:
-        with _only_what_is_used():
+        with _without_web_ui_and_cas():
             importlib.import_module("confman_tui.load.run")
     finally:
         # a child process that wants Locust with its patches must not inherit this
@@ -44,7 +44,7 @@ def prepare() -> None:
     _prepared = True
 
 
-class _NoCas:
+class _StubTlsContext:
     """An unused TLS context that loads no certificates."""
 
     def load_verify_locations(self, cafile: str) -> None:
@@ -52,7 +52,7 @@ class _NoCas:
 
 
 @contextlib.contextmanager
-def _only_what_is_used() -> Iterator[None]:
+def _without_web_ui_and_cas() -> Iterator[None]:
     """Keep Locust from importing its web UI (Flask) and from loading the CAs of its `HttpUser`, both unused here.
 
     The two take as long as the rest of Locust. Unnecessary once Locust loads them on demand.
@@ -65,7 +65,7 @@ def _only_what_is_used() -> Iterator[None]:
     pages = sys.modules["locust.web"] = ModuleType("locust.web")
     pages.WebUI = None  # type: ignore[attr-defined]
     make_context = urllib3.util.create_urllib3_context
-    urllib3.util.create_urllib3_context = lambda: _NoCas()  # type: ignore[assignment, misc]
+    urllib3.util.create_urllib3_context = lambda: _StubTlsContext()  # type: ignore[assignment, misc]
     try:
         yield
     finally:

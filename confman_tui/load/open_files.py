@@ -6,23 +6,23 @@ import resource
 
 from confman_tui.core.errors import UsageError
 
-RESERVE = 256
+RESERVED_FILES = 256
 """The files that a load-generating process has open besides its users' connections."""
 
 
-def allow(users: int, nodes: int, processes: int = 1) -> None:
+def raise_open_file_limit(users: int, nodes: int, processes: int = 1) -> None:
     """Raise this process's soft limit to what a run needs; processes that it starts afterwards inherit the limit.
 
     ``users`` are shared by ``processes``. Raises UsageError if the hard limit doesn't allow one connection per user.
     """
     each = -(-users // max(processes, 1))
-    least, wanted = each + RESERVE, each * max(nodes, 1) + RESERVE
+    minimum, wanted = each + RESERVED_FILES, each * max(nodes, 1) + RESERVED_FILES
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if hard != resource.RLIM_INFINITY and least > hard:
+    if hard != resource.RLIM_INFINITY and minimum > hard:
         where = "each worker" if processes > 1 else "one process"
         raise UsageError(
-            f"{users:,} users need {least:,} open files in {where}, and this system allows {hard:,} (ulimit -Hn): at "
-            f"most {max(hard - RESERVE, 0):,} users in a process are possible"
+            f"{users:,} users need {minimum:,} open files in {where}, and this system allows {hard:,} (ulimit -Hn): at "
+            f"most {max(hard - RESERVED_FILES, 0):,} users in a process are possible"
         )
     if soft == resource.RLIM_INFINITY or soft >= wanted:
         return
@@ -32,7 +32,7 @@ def allow(users: int, nodes: int, processes: int = 1) -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
     except (OSError, ValueError):
         # some systems have a limit of their own below the hard one
-        if soft < least:
+        if soft < minimum:
             raise UsageError(
-                f"{users:,} users need {least:,} open files, and this system refuses more than {soft:,}"
+                f"{users:,} users need {minimum:,} open files, and this system refuses more than {soft:,}"
             ) from None

@@ -11,19 +11,19 @@ from collections.abc import Callable
 
 from confman_tui.settings.payload_kinds import PayloadKind
 
-_BITS = random.Random()
+_RANDOM = random.Random()
 """A generator of its own, so that seeding the global one can't make two workers write the same values."""
 _ZONES = "abc"
-_LEAST_JSON = 96
+_MIN_JSON_BYTES = 96
 """Shorter values are random text: JSON of that length would have no room for anything that differs."""
-_CHECKSUM = '],"checksum":"'
-_END = '"}'
+_JSON_CHECKSUM_START = '],"checksum":"'
+_JSON_END = '"}'
 
-Make = Callable[[bytes], bytes]
+PayloadFactory = Callable[[bytes], bytes]
 """Makes a value in ASCII. Takes the hex digits that no other write of any run has."""
 
 
-def maker_of(kind: PayloadKind, size_bytes: int) -> Make:
+def payload_factory(kind: PayloadKind, size_bytes: int) -> PayloadFactory:
     """Return a function that makes values of this kind and length.
 
     Each value contains the digits it is given, or as many of them as fit: JSON at the beginning, other values at the
@@ -32,8 +32,8 @@ def maker_of(kind: PayloadKind, size_bytes: int) -> Make:
     if kind is PayloadKind.SAME:
         value = _random_text(size_bytes)
         return lambda digits: value
-    if kind is PayloadKind.JSON and size_bytes >= _LEAST_JSON:
-        return lambda digits: _configuration(digits, size_bytes)
+    if kind is PayloadKind.JSON and size_bytes >= _MIN_JSON_BYTES:
+        return lambda digits: _config_json(digits, size_bytes)
 
     def make(digits: bytes) -> bytes:
         ending = digits[-size_bytes:] if size_bytes else b""
@@ -44,24 +44,24 @@ def maker_of(kind: PayloadKind, size_bytes: int) -> Make:
 
 def _random_text(size: int) -> bytes:
     count = size * 3 // 4 + 1
-    return b2a_base64(_BITS.getrandbits(8 * count).to_bytes(count, "little"), newline=False)[:size]
+    return b2a_base64(_RANDOM.getrandbits(8 * count).to_bytes(count, "little"), newline=False)[:size]
 
 
-def _configuration(digits: bytes, size: int) -> bytes:
+def _config_json(digits: bytes, size: int) -> bytes:
     """Return a JSON object like a service's configuration. It is valid, in case a server parses it."""
     parts = [f'{{"revision":"{digits.decode()}","backends":[']
-    left = size - len(parts[0]) - len(_CHECKSUM) - len(_END)
+    left = size - len(parts[0]) - len(_JSON_CHECKSUM_START) - len(_JSON_END)
     while True:
-        record = _backend()
+        record = _random_backend_json()
         if len(record) + 1 > left:
             break
         parts.append(record if len(parts) == 1 else f",{record}")
         left -= len(parts[-1])
-    return "".join((*parts, _CHECKSUM, _random_text(left).decode(), _END)).encode()
+    return "".join((*parts, _JSON_CHECKSUM_START, _random_text(left).decode(), _JSON_END)).encode()
 
 
-def _backend() -> str:
-    bits = _BITS.getrandbits(112)
+def _random_backend_json() -> str:
+    bits = _RANDOM.getrandbits(112)
     return (
         f'{{"host":"10.{bits & 255}.{bits >> 8 & 255}.{bits >> 16 & 255}","port":{8000 + (bits >> 24 & 1023)},'
         f'"zone":"eu-west-1{_ZONES[(bits >> 34 & 255) % 3]}","weight":{bits >> 42 & 127},'

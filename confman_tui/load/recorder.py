@@ -9,13 +9,13 @@ from __future__ import annotations
 from typing import Any, Protocol
 
 from confman_tui.load.causes import RequestFailure
-from confman_tui.load.run_model import LOCUST_ROWS, OWN_CAUSES, Cause
+from confman_tui.load.run_model import LOCAL_CAUSES, LOCUST_ROWS, Cause
 from confman_tui.load.schedule import Schedule
-from confman_tui.load.second import OperationCounts, SecondCounts, add_up
+from confman_tui.load.second import OperationCounts, SecondCounts, add_counts
 from confman_tui.load.stalls import StallMeter
 from confman_tui.settings.workload import READ_KINDS
 
-_KINDS = {request_type: kind for kind, (request_type, _name) in LOCUST_ROWS.items()}
+_KIND_BY_REQUEST_TYPE = {request_type: kind for kind, (request_type, _name) in LOCUST_ROWS.items()}
 
 
 class UsersState(Protocol):
@@ -35,7 +35,7 @@ class Recorder:
         self._second = SecondCounts(started, started)
         self._reads_ok = 0
         self._reads_failed = 0
-        self._marked = (started, 0, 0)
+        self._last_read_mark = (started, 0, 0)
         """When reads were last marked, and how many of this second had succeeded and failed by then."""
 
     @property
@@ -43,7 +43,7 @@ class Recorder:
         return self._second.start
 
     @property
-    def pending(self) -> int:
+    def pending_requests(self) -> int:
         return self._second.requests
 
     def on_request(
@@ -65,7 +65,7 @@ class Recorder:
         sent = second.by_node.get(node)
         if sent is None:
             sent = second.by_node[node] = {}
-        kind = _KINDS[request_type]
+        kind = _KIND_BY_REQUEST_TYPE[request_type]
         counts = sent.get(kind)
         if counts is None:
             counts = sent[kind] = OperationCounts()
@@ -88,19 +88,19 @@ class Recorder:
         counts.failed += 1
         if kind in READ_KINDS:
             # a request that never left this machine says nothing about an election
-            self._reads_failed += failure.cause not in OWN_CAUSES
-        add_up(second.failures, {(kind, failure.cause, failure.text): 1})
+            self._reads_failed += failure.cause not in LOCAL_CAUSES
+        add_counts(second.failures, {(kind, failure.cause, failure.text): 1})
 
-    def mark(self, at: float) -> None:
+    def mark_reads(self, at: float) -> None:
         """Record how many reads ended since the last mark: elections need a finer resolution than seconds."""
-        since, ok, failed = self._marked
-        self._marked = (at, self._reads_ok, self._reads_failed)
+        since, ok, failed = self._last_read_mark
+        self._last_read_mark = (at, self._reads_ok, self._reads_failed)
         more_ok, more_failed = self._reads_ok - ok, self._reads_failed - failed
         if more_ok or more_failed:
             begin, end = (max(0, round((moment - self.second_start) * 1000)) for moment in (since, at))
             self._second.read_marks += (begin, end, more_ok, more_failed)
 
-    def cut(
+    def close_second(
         self,
         at: float,
         context: UsersState,
@@ -110,19 +110,19 @@ class Recorder:
         hub_lag_s: float = 0.0,
     ) -> SecondCounts:
         """Return the counts of the current second, which ends at ``at``, and begin the next."""
-        self.mark(at)
-        self._marked, self._reads_ok, self._reads_failed = (at, 0, 0), 0, 0
+        self.mark_reads(at)
+        self._last_read_mark, self._reads_ok, self._reads_failed = (at, 0, 0), 0, 0
         second, self._second = self._second, SecondCounts(at, at)
         second.end = at
         second.users = users
         second.in_flight = len(context.in_flight)
         second.oldest_in_flight_s = context.oldest_s(at)
-        second.client_stall_s, second.stalled, second.still_stalled = context.stalls.cut(at)
+        second.client_stall_s, second.stalled, second.still_stalled = context.stalls.close_interval(at)
         second.engine_cpu = engine_cpu
         second.hub_lag_s = hub_lag_s
         schedule = context.schedule
         if schedule is not None:
             second.rate = schedule.rate
             second.not_started = schedule.not_started(at)
-            second.schedule_lag_s = schedule.cut_lag(at)
+            second.schedule_lag_s = schedule.pop_max_lag_s(at)
         return second

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from geventhttpclient.header import Headers
 
-from confman_tui.load.http_client import Answer
+from confman_tui.load.http_client import RawResponse
 from confman_tui.systems.interface import Request
 
 if TYPE_CHECKING:
@@ -17,7 +17,7 @@ else:
     from locust.contrib.fasthttp import FastResponse
 
 
-class Response(FastResponse):
+class LocustResponse(FastResponse):
     """A `FastResponse` over our own client's response. Without a response, the status is 0 and there is no content."""
 
     status_code = 0
@@ -27,22 +27,24 @@ class Response(FastResponse):
     elapsed = None
     history = ()
 
-    def __init__(self, node: str, request: Request, identity: Mapping[str, str], answer: Answer | None) -> None:
-        self._sent = node, request, identity
-        self._answer = answer
-        if answer is not None:
-            self.status_code = answer.status_code
-            self.content = answer.content
+    def __init__(
+        self, node: str, request: Request, identity: Mapping[str, str], raw_response: RawResponse | None
+    ) -> None:
+        self._request_parts = node, request, identity
+        self._raw_response = raw_response
+        if raw_response is not None:
+            self.status_code = raw_response.status_code
+            self.content = raw_response.content
 
     @cached_property
     def headers(self) -> Any:
-        return None if self._answer is None else Headers(self._answer.headers())
+        return None if self._raw_response is None else Headers(self._raw_response.headers())
 
     @cached_property
     def request(self) -> Any:
         from locust.contrib.fasthttp import FastRequest
 
-        node, (method, path, body, headers), identity = self._sent
+        node, (method, path, body, headers), identity = self._request_parts
         return FastRequest(node + path, method, Headers({**identity, **headers}), body)
 
     @property
@@ -53,7 +55,7 @@ class Response(FastResponse):
         return len(self.content or b"")
 
     def __bool__(self) -> bool:
-        return self._answer is not None
+        return self._raw_response is not None
 
     def read(self, n: int | None = None) -> bytes:
         return (self.content or b"")[:n]

@@ -17,7 +17,7 @@ from confman_tui.load.run_model import Cause
 from confman_tui.load.targets import Targets
 from confman_tui.settings.scenarios import Routing
 
-NO_RESPONSE = frozenset((Cause.REFUSED, Cause.RESET, Cause.TIMEOUT, Cause.OTHER))
+NO_RESPONSE_CAUSES = frozenset((Cause.REFUSED, Cause.RESET, Cause.TIMEOUT, Cause.OTHER))
 """Failures of the connection, as opposed to errors that the node sent."""
 PING_EVERY_S = 1.0
 
@@ -30,7 +30,7 @@ class Balancer:
         self._keepalive_s = keepalive_s
         self._clock = clock
         self._turn = -1
-        self._homes: dict[int, str] = {}
+        self._pinned_nodes: dict[int, str] = {}
         self._drop_at: dict[str, float] = {}
         """For each node that has stopped responding, when it is or was dropped."""
         self._pings = Group()
@@ -46,9 +46,9 @@ class Balancer:
         if not self._pinned:
             self._turn += 1
             return nodes[self._turn % len(nodes)]
-        if self._homes.get(user) not in nodes:
-            self._homes[user] = nodes[user % len(nodes)]
-        return self._homes[user]
+        if self._pinned_nodes.get(user) not in nodes:
+            self._pinned_nodes[user] = nodes[user % len(nodes)]
+        return self._pinned_nodes[user]
 
     def would_use(self, targets: Targets, user: int, node: str) -> bool:
         return not self._pinned or self.choose(targets, user) == node
@@ -58,9 +58,9 @@ class Balancer:
         left_s = self._drop_at.get(node, inf) - self._clock()
         return left_s if left_s > 0 else inf
 
-    def failed(self, node: str, cause: Cause, sent: float, ping: Callable[[str], bool]) -> None:
+    def on_failure(self, node: str, cause: Cause, sent: float, ping: Callable[[str], bool]) -> None:
         """Drop a node that did not respond, and ping it until it is back. ``ping`` blocks, and returns success."""
-        if cause not in NO_RESPONSE:
+        if cause not in NO_RESPONSE_CAUSES:
             return
         if node not in self._drop_at:
             self._pings.spawn(self._ping_until_back, node, ping)

@@ -23,18 +23,18 @@ from confman_tui.load.recorder import Recorder
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.totals import RunTotals
-from confman_tui.load.undisturbed import undisturbed
+from confman_tui.load.undisturbed import tuned_gil_and_gc
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 
 TICK_S = 0.05
 """Period of the timer whose delay is the hub's lag."""
-GRACE_S = 0.5
+STOP_GRACE_S = 0.5
 LONGEST_REQUEST_S = CONNECTION_TIMEOUT_S + REQUEST_TIMEOUT_S
-"""Default limit of a request that is not redirected. A stop waits this long, plus `GRACE_S`."""
+"""Default limit of a request that is not redirected. A stop waits this long, plus `STOP_GRACE_S`."""
 SHORTEST_SAMPLE_S = 0.001
-_SPAWN_RATE = 5000
+_MAX_SPAWN_RATE = 5000
 """In users per second: creating a user takes some 30 µs of the hub's time."""
-_TAIL_S = 0.25
+_LAST_SECOND_EXTENSION_S = 0.25
 """How much longer a run's last second may be, to include requests that end just after it."""
 
 
@@ -64,27 +64,29 @@ class Run:
         self._plan = plan
         self._on_sample = on_sample
         self._context = context.RunContext(plan, board, observer)
-        self._settle: Callable[[], None] | None = getattr(observer, "settle", None)
+        self._settle_write_log: Callable[[], None] | None = getattr(observer, "settle", None)
         """The observer's ``settle``, if it has one; called several times a second."""
         self._end = Event()
         self._stopped_early = False
         self._cut_off_s = inf
         """How long requests in flight are waited for after a stop, where their own limits are longer."""
-        self._defect: BaseException | None = None
+        self._fatal_error: BaseException | None = None
         self._recorder: Recorder | None = None
         self._totals: RunTotals | None = None
         self._runner: Any = None
         self._lag_s = 0.0
-        self._late_s = late_write_s(None)
-        self._users = plan.users
-        self._cpu_then = 0.0
+        self._stall_threshold_s = late_write_s(None)
+        self._user_count = plan.users
+        self._last_thread_cpu_s = 0.0
         self.began: float | None = None
         """When the first users started; None before. Read by other threads."""
 
     @property
     def health(self) -> EngineHealth:
         """The run's current state; safe to read from any thread."""
-        return EngineHealth(self.began is not None, self._context.stopping, self._users, len(self._context.in_flight))
+        return EngineHealth(
+            self.began is not None, self._context.stopping, self._user_count, len(self._context.in_flight)
+        )
 
     def stop(self, within_s: float | None = None) -> None:
         """Begin no more requests, and wait at most ``within_s`` seconds for those in flight."""
@@ -103,9 +105,9 @@ class Run:
             user_classes=[user_class(plan.write_share)],
             host="http://confman.invalid",
             events=Events(),  # type: ignore[no-untyped-call]
-            stop_timeout=longest_request_s(plan) + GRACE_S,
+            stop_timeout=longest_request_s(plan) + STOP_GRACE_S,
         )
-        context.inject(environment, self._context)
+        context.attach_context(environment, self._context)
         environment.events.user_error.add_listener(self._on_user_error)
         runner = self._runner = environment.create_local_runner()
         files = (
@@ -114,7 +116,7 @@ class Run:
             else None
         )
         helpers: list[gevent.Greenlet] = []
-        with undisturbed():
+        with tuned_gil_and_gc():
             try:
                 if files is not None:
                     helpers.append(self._spawn(files.write_each_second))
@@ -126,7 +128,7 @@ class Run:
                 seconds = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
                 self._context.begin(started, seconds)
                 self.began = started
-                self._cpu_then = time.thread_time()
+                self._last_thread_cpu_s = time.thread_time()
                 sampling = [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]
                 helpers += sampling
                 runner.start(plan.users, spawn_rate=spawn_rate(plan.users))
@@ -160,14 +162,14 @@ class Run:
         runner.quit()
         if not drained:
             cpu, ended = time.thread_time(), now()
-        if self._defect is not None:
-            raise self._defect
-        if recorder.pending or ended - recorder.second_start >= SHORTEST_SAMPLE_S:
-            self._take(ended, cpu)
+        if self._fatal_error is not None:
+            raise self._fatal_error
+        if recorder.pending_requests or ended - recorder.second_start >= SHORTEST_SAMPLE_S:
+            self._take_sample(ended, cpu)
         counted = environment.stats.total.num_requests
         outcome = totals.outcome(ended, stopped_early=self._stopped_early)
         # Locust's statistics were reset when the warm-up ended; before, they count what the outcome leaves out
-        expected = outcome.requests if totals.warm else totals.requests
+        expected = outcome.requests if totals.warmup_over else totals.requests
         if counted != expected:
             raise EngineDefect(f"Locust counted {counted} requests and the recorder {expected}.")
         return outcome
@@ -178,7 +180,7 @@ class Run:
         begun, longest = now(), longest_request_s(self._plan)
         while self._context.in_flight:
             limit = min(longest, LONGEST_REQUEST_S) if self._stopped_early else longest
-            if now() >= begun + min(limit + GRACE_S, self._cut_off_s):
+            if now() >= begun + min(limit + STOP_GRACE_S, self._cut_off_s):
                 break
             gevent.sleep(0.002)
         return not self._context.in_flight
@@ -191,22 +193,22 @@ class Run:
             gevent.sleep(max(0.0, started + number - now()))
             if self._plan.duration_s is not None and number == self._plan.warmup_s + self._plan.duration_s:
                 # the last requests end within milliseconds as a rule: part of this second, not a sample of their own
-                gevent.sleep(_TAIL_S)
-            self._take(now(), time.thread_time())
+                gevent.sleep(_LAST_SECOND_EXTENSION_S)
+            self._take_sample(now(), time.thread_time())
 
-    def _take(self, at: float, cpu: float) -> None:
+    def _take_sample(self, at: float, cpu: float) -> None:
         recorder, totals = self._recorder, self._totals
         assert recorder is not None
         assert totals is not None
         seconds = at - recorder.second_start
-        share = (cpu - self._cpu_then) / seconds if seconds > 0 else 0.0
-        self._cpu_then = cpu
+        share = (cpu - self._last_thread_cpu_s) / seconds if seconds > 0 else 0.0
+        self._last_thread_cpu_s = cpu
         lag, self._lag_s = self._lag_s, 0.0
-        was_warm = totals.warm
-        second = recorder.cut(at, self._context, users=self._users, engine_cpu=share, hub_lag_s=lag)
+        was_warm = totals.warmup_over
+        second = recorder.close_second(at, self._context, users=self._user_count, engine_cpu=share, hub_lag_s=lag)
         sample = totals.add(second)
-        self._late_s = totals.late_s
-        if totals.warm and not was_warm:
+        self._stall_threshold_s = totals.stall_threshold_s
+        if totals.warmup_over and not was_warm:
             # no request can end between the cut and this line: neither yields to the hub
             self._runner.stats.reset_all()
         self._on_sample(sample)
@@ -220,13 +222,13 @@ class Run:
             self._lag_s = max(self._lag_s, lag)
             due = at + TICK_S
             if not self._context.stopping:
-                self._users = self._runner.user_count
+                self._user_count = self._runner.user_count
             recorder = self._recorder
             if recorder is not None:
-                recorder.mark(at)
-            if self._settle is not None:
-                self._settle()
-            if self._context.oldest_s(at) > self._late_s:
+                recorder.mark_reads(at)
+            if self._settle_write_log is not None:
+                self._settle_write_log()
+            if self._context.oldest_s(at) > self._stall_threshold_s:
                 self._context.report_trouble(at, "a request is stalled")
 
     def _spawn(self, function: Callable[..., None], *arguments: Any) -> Any:
@@ -241,15 +243,15 @@ class Run:
         self._fail(exception)
 
     def _fail(self, error: BaseException) -> None:
-        if self._defect is None:
-            self._defect = error
+        if self._fatal_error is None:
+            self._fatal_error = error
         self._context.stopping = True
         self._end.set()
 
 
 def spawn_rate(count: int) -> int:
     """Return the users to start per second: all ``count`` at once, up to `_MAX_SPAWN_RATE`."""
-    return min(max(count, 1), _SPAWN_RATE)
+    return min(max(count, 1), _MAX_SPAWN_RATE)
 
 
 USER_CLASSES = (users.WriteUser, users.MixedUser, users.ReadUser)

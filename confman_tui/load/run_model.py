@@ -48,7 +48,7 @@ class Cause(StrEnum):
     OTHER = "other"
 
 
-CAUSE_WORDS: dict[Cause, str] = {
+CAUSE_TEXT: dict[Cause, str] = {
     Cause.REFUSED: "refused",
     Cause.RESET: "reset",
     Cause.TIMEOUT: "timeout",
@@ -63,7 +63,7 @@ CAUSE_WORDS: dict[Cause, str] = {
     Cause.ERROR_STATUS: "error status",
     Cause.OTHER: "other",
 }
-OWN_CAUSES = frozenset((Cause.OUT_OF_FILES, Cause.THIS_MACHINE))
+LOCAL_CAUSES = frozenset((Cause.OUT_OF_FILES, Cause.THIS_MACHINE))
 """Failures that say nothing of the cluster: the request never left this machine."""
 LOCUST_ROWS = {kind: (kind.upper(), f"/config/[key] {kind.upper()}") for kind in OperationKind}
 """Type and name of each operation in Locust's events and statistics, the same on every system."""
@@ -217,7 +217,7 @@ class SecondSample:
     """How many stalled users are still waiting at the second's end."""
     named: Mapping[str, OperationSample] = field(default_factory=dict)
 
-    def of(self, kinds: Collection[OperationKind]) -> OperationSample:
+    def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
         """Return the sum of the requests of these kinds, without percentiles."""
         parts = [part for kind, part in self.operations.items() if kind in kinds]
         every = len(parts) == len(self.operations)
@@ -241,7 +241,7 @@ class SecondSample:
 
 
 @dataclass(frozen=True, slots=True)
-class Opening:
+class OpeningSeconds:
     """A run's first seconds (connection set-up, the server's warm-up), shown apart from the rest.
 
     With a warm-up they are the warm-up and the outcome leaves them out; without one the outcome holds them too.
@@ -265,7 +265,7 @@ class Opening:
 
 
 @dataclass(frozen=True, slots=True)
-class Uncorrected:
+class UncorrectedLatencies:
     """An open loop's latencies from each request's actual start, rather than from its intended start."""
 
     p50_us: int | None
@@ -379,9 +379,9 @@ class RunOutcome:
     redirect_max_us: int | None = None
     file_error: str = ""
     """Why Locust's files could not be written, one sentence; empty when they were, or none were wanted."""
-    opening: Opening | None = None
+    opening: OpeningSeconds | None = None
     """The first seconds, separately; None if the run was too short for that."""
-    uncorrected: Uncorrected | None = None
+    uncorrected: UncorrectedLatencies | None = None
     """Open loop only."""
     not_started: int = 0
     """Open loop: requests that were due before the run's end and never began."""

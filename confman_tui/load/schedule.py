@@ -23,27 +23,27 @@ from confman_tui.core.clock import Clock, now
 from confman_tui.load.timer import HubTimer, make_timer
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 
-MOST_SENDERS = 256
-UNDER_WAY_S = 0.01
+MAX_DEFAULT_USERS = 256
+BACKLOG_GRACE_S = 0.01
 """Requests that became due less than this ago are about to begin, and do not count as backlog."""
-_HAIR_S = 5e-7
+_TOLERANCE_S = 5e-7
 """Tolerance when comparing due times: seconds since the epoch are exact to 0.24 µs."""
 
 
-def senders_for(rate: float, own_users: int, request_timeout_s: float = REQUEST_TIMEOUT_S) -> int:
+def default_open_loop_users(rate: float, scenario_users: int, request_timeout_s: float = REQUEST_TIMEOUT_S) -> int:
     """Return enough users to hold the rate even if every request times out (Little's law: rate times time).
 
     The result is at least the scenario's users, and otherwise at most 256, so that a stall does not open thousands of
     connections.
     """
-    return max(own_users, min(MOST_SENDERS, ceil(rate * max(request_timeout_s, REQUEST_TIMEOUT_S))))
+    return max(scenario_users, min(MAX_DEFAULT_USERS, ceil(rate * max(request_timeout_s, REQUEST_TIMEOUT_S))))
 
 
 def _period(rate: float) -> float:
     return 1.0 / rate if rate > 0 else inf
 
 
-class _Stretch:
+class _RateSegment:
     """Requests that are due at one rate: number k, from 0, at ``base + k * period``.
 
     Due times are multiplied, not summed: at 100,000 a second, each addition to an epoch time would be off by 0.1 %.
@@ -59,10 +59,10 @@ class _Stretch:
         if period == inf:
             self.count = 0
         elif until < inf:
-            self.count = max(0, ceil((until - base - _HAIR_S) / period))
+            self.count = max(0, ceil((until - base - _TOLERANCE_S) / period))
 
     def due_by(self, at: float) -> float:
-        return 0 if at < self.base else min(self.count, floor((at - self.base + _HAIR_S) / self.period) + 1)
+        return 0 if at < self.base else min(self.count, floor((at - self.base + _TOLERANCE_S) / self.period) + 1)
 
 
 class Schedule:
@@ -73,50 +73,50 @@ class Schedule:
         self.rate = rate
         self._clock = clock
         self._until = inf
-        self._stretches: deque[_Stretch] = deque()
+        self._segments: deque[_RateSegment] = deque()
         self._index = 0
         """How many requests of the first segment were taken."""
         self._taken = 0
         self._begun = 0
-        self._late_s = 0.0
+        self._max_late_s = 0.0
         self._waiting: deque[Any] = deque()
         self._timer: HubTimer | None = None
-        self._set_for: float | None = None
+        self._timer_due_at: float | None = None
         self._closed = False
 
     def begin(self, at: float, until: float = inf) -> None:
         """Make requests due from ``at`` until ``until``. Without this call, the first `take_due` begins the
         schedule."""
         self._until = until
-        self._stretches = deque((_Stretch(at, _period(self.rate), until),))
+        self._segments = deque((_RateSegment(at, _period(self.rate), until),))
 
     # -- what the users do
 
-    def take(self, at: float) -> float | None:
+    def take_due(self, at: float) -> float | None:
         """Claim the next request and return its due time, or None if none is due at ``at``. Takes about 1 µs."""
-        due = self._next()
+        due = self._next_due_time()
         if due is None or due > at:
-            if not self._stretches:
+            if not self._segments:
                 self.begin(at)
-                return self.take(at)
+                return self.take_due(at)
             return None
         self._index += 1
         self._taken += 1
         return due
 
-    def _next(self) -> float | None:
-        stretches = self._stretches
-        while stretches:
-            first = stretches[0]
+    def _next_due_time(self) -> float | None:
+        segments = self._segments
+        while segments:
+            first = segments[0]
             if self._index < first.count:
                 return first.base + self._index * first.period
-            if len(stretches) == 1:
+            if len(segments) == 1:
                 return None
-            stretches.popleft()
+            segments.popleft()
             self._index = 0
         return None
 
-    def waiter(self) -> Any:
+    def new_waiter(self) -> Any:
         """Return a handle for `wait`, with which `cancel_wait` can end the wait."""
         return Waiter(gevent.get_hub())
 
@@ -124,7 +124,7 @@ class Schedule:
         """Block the user's greenlet until it gets a request. Return the due time, or None after `cancel_wait`."""
         waiting = self._waiting
         waiting.append(waiter)
-        self._arm()
+        self._arm_timer()
         try:
             due: float | None = waiter.get()
         except BaseException:
@@ -133,55 +133,55 @@ class Schedule:
             raise
         return due
 
-    def dismiss(self, waiter: Any) -> None:
+    def cancel_wait(self, waiter: Any) -> None:
         if waiter in self._waiting:
             self._waiting.remove(waiter)
             gevent.get_hub().loop.run_callback(waiter.switch, None)
 
-    def began(self, due: float, at: float) -> float:
+    def record_start(self, due: float, at: float) -> float:
         """Record that a claimed request is sent at ``at``, and return how many seconds late it is."""
         self._begun += 1
         late = at - due
         if late <= 0.0:
             return 0.0
-        if late > self._late_s:
-            self._late_s = late
+        if late > self._max_late_s:
+            self._max_late_s = late
         return late
 
     # -- what the timer does, in the hub
 
-    def _arm(self) -> None:
-        due = self._next() if self._waiting else None
-        if due is None or due == self._set_for or self._closed:
+    def _arm_timer(self) -> None:
+        due = self._next_due_time() if self._waiting else None
+        if due is None or due == self._timer_due_at or self._closed:
             return
         if self._timer is None:
-            self._timer = make_timer(gevent.get_hub().loop, self._hand_out)
-        self._set_for = due
+            self._timer = make_timer(gevent.get_hub().loop, self._dispatch_due)
+        self._timer_due_at = due
         self._timer.set(due - self._clock())
 
-    def _hand_out(self) -> None:
-        self._set_for = None
+    def _dispatch_due(self) -> None:
+        self._timer_due_at = None
         waiting = self._waiting
         # The same moment for all: what becomes due while these are sent must wait until responses were read.
         at = self._clock()
-        while waiting and (due := self.take(at)) is not None:
+        while waiting and (due := self.take_due(at)) is not None:
             waiting.popleft().switch(due)
-        self._arm()
+        self._arm_timer()
 
     # -- what the run does
 
     def set_rate(self, rate: float, at: float) -> None:
         """Change the pace from now on. Requests that are already due keep their times."""
-        if not self._stretches:
+        if not self._segments:
             self.begin(at, self._until)
-        last = self._stretches[-1]
+        last = self._segments[-1]
         due = last.due_by(at)
         period = _period(rate)
         base = max(at, last.base + (due - 1) * last.period + period if due else min(last.base, at + period))
         last.count = due
         self.rate = rate
-        self._stretches.append(_Stretch(base, period, self._until))
-        self._arm()
+        self._segments.append(_RateSegment(base, period, self._until))
+        self._arm_timer()
 
     def stop(self, at: float) -> None:
         """End the schedule at ``at``: nothing is due after it, and no user is woken for earlier requests."""
@@ -189,8 +189,8 @@ class Schedule:
         if at >= self._until:
             return
         self._until = at
-        if self._stretches:
-            last = self._stretches[-1]
+        if self._segments:
+            last = self._segments[-1]
             last.count = last.due_by(at)
 
     def not_started(self, at: float) -> int:
@@ -198,14 +198,14 @@ class Schedule:
 
         Until the schedule ends, those of the last `BACKLOG_GRACE_S` are left out.
         """
-        horizon = at if at >= self._until else at - UNDER_WAY_S
-        due = sum(stretch.due_by(horizon) for stretch in self._stretches)
+        horizon = at if at >= self._until else at - BACKLOG_GRACE_S
+        due = sum(segment.due_by(horizon) for segment in self._segments)
         return max(0, int(due) - self._index) + self._taken - self._begun
 
-    def cut_lag(self, at: float) -> float:
+    def pop_max_lag_s(self, at: float) -> float:
         """Return the longest time that a request began late since the last call, or is overdue at ``at``."""
-        late, self._late_s = self._late_s, 0.0
-        due = self._next()
+        late, self._max_late_s = self._max_late_s, 0.0
+        due = self._next_due_time()
         return late if due is None else max(late, min(at, self._until) - due)
 
     def close(self) -> None:

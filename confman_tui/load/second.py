@@ -15,34 +15,34 @@ from confman_tui.load.run_model import Cause
 from confman_tui.settings.values import MAX_RATE, MAX_USERS
 from confman_tui.settings.workload import OperationKind
 
-MOST_REQUESTS = 1_000_000
+MAX_REQUESTS_PER_SECOND = 1_000_000
 """The limit for one worker; a process really sends about 10,000."""
-MOST_NODES = 64
-LONGEST_TEXT = 300
+MAX_NODES = 64
+MAX_TEXT_LENGTH = 300
 
 Number = Annotated[int, Meta(ge=0, le=10**9)]
-Users = Annotated[int, Meta(ge=0, le=MAX_USERS)]
-Moment = Annotated[float, Meta(ge=-1e11, le=1e11)]
+UserCount = Annotated[int, Meta(ge=0, le=MAX_USERS)]
+Timestamp = Annotated[float, Meta(ge=-1e11, le=1e11)]
 """Seconds since the epoch, by a clock that may be wrong on another machine."""
-Span = Annotated[float, Meta(ge=0, le=1e7)]
-Text = Annotated[str, Meta(max_length=LONGEST_TEXT)]
+Seconds = Annotated[float, Meta(ge=0, le=1e7)]
+Text = Annotated[str, Meta(max_length=MAX_TEXT_LENGTH)]
 Latencies = Annotated[
-    dict[Annotated[int, Meta(ge=0, le=2**40)], Annotated[int, Meta(ge=1, le=MOST_REQUESTS)]],
+    dict[Annotated[int, Meta(ge=0, le=2**40)], Annotated[int, Meta(ge=1, le=MAX_REQUESTS_PER_SECOND)]],
     Meta(max_length=200_000),
 ]
 """How many requests took each number of µs."""
-Shares = Annotated[dict[Text, Annotated[float, Meta(ge=0, le=1e6)]], Meta(max_length=1)]
+WorkerTimeShares = Annotated[dict[Text, Annotated[float, Meta(ge=0, le=1e6)]], Meta(max_length=1)]
 """A share of one core or of the time, under the name of the one worker that reports it."""
-Failure = tuple[OperationKind, Cause, Text]
+FailureKey = tuple[OperationKind, Cause, Text]
 """The operation, why it failed, and the normalised text."""
 
 _Key = TypeVar("_Key", bound=Hashable)
 
 
-def add_up(into: dict[_Key, int], counts: Mapping[_Key, int]) -> None:
-    held = into.get
+def add_counts(into: dict[_Key, int], counts: Mapping[_Key, int]) -> None:
+    existing = into.get
     for key, count in counts.items():
-        into[key] = held(key, 0) + count
+        into[key] = existing(key, 0) + count
 
 
 class OperationCounts(Struct, array_like=True):
@@ -60,33 +60,35 @@ class OperationCounts(Struct, array_like=True):
 class SecondCounts(Struct, forbid_unknown_fields=True):
     """Counts of the requests that ended in [start, end). It has one owner at a time, who may change it."""
 
-    start: Moment
-    end: Moment
-    users: Users = 0
-    by_node: Annotated[dict[Text, dict[OperationKind, OperationCounts]], Meta(max_length=MOST_NODES)] = {}
+    start: Timestamp
+    end: Timestamp
+    users: UserCount = 0
+    by_node: Annotated[dict[Text, dict[OperationKind, OperationCounts]], Meta(max_length=MAX_NODES)] = {}
     uncorrected: Latencies = {}
     """Latencies from each request's actual start; empty in a closed loop."""
     read_marks: Annotated[list[Number], Meta(max_length=20_000)] = []
     """Reads at a finer resolution, in groups of four: from, to (ms since ``start``), succeeded, failed."""
-    failures: Annotated[dict[Failure, Annotated[int, Meta(ge=1, le=MOST_REQUESTS)]], Meta(max_length=512)] = {}
+    failures: Annotated[
+        dict[FailureKey, Annotated[int, Meta(ge=1, le=MAX_REQUESTS_PER_SECOND)]], Meta(max_length=512)
+    ] = {}
     redirects: Latencies = {}
     """The time that redirects added to successful requests."""
     redirected: Number = 0
-    in_flight: Users = 0
-    oldest_in_flight_s: Span = 0.0
-    engine_cpu: Span = 0.0
-    hub_lag_s: Span = 0.0
+    in_flight: UserCount = 0
+    oldest_in_flight_s: Seconds = 0.0
+    engine_cpu: Seconds = 0.0
+    hub_lag_s: Seconds = 0.0
     not_started: Annotated[int, Meta(ge=0, le=10**12)] = 0
     """Open loop: the backlog at the second's end; see `Schedule.not_started`."""
-    schedule_lag_s: Span = 0.0
+    schedule_lag_s: Seconds = 0.0
     rate: Annotated[float, Meta(ge=0, le=MAX_RATE)] = 0.0
     """The target requests per second at the second's end; 0 in a closed loop."""
-    worker_cpu: Shares = {}
-    worker_wait: Shares = {}
-    client_stall_s: Span = 0.0
+    worker_cpu: WorkerTimeShares = {}
+    worker_wait: WorkerTimeShares = {}
+    client_stall_s: Seconds = 0.0
     """This and the next two fields hold the second's `Stalls`."""
     stalled: Annotated[list[Number], Meta(max_length=2 * MAX_USERS)] = []
-    still_stalled: Users = 0
+    still_stalled: UserCount = 0
     named: Annotated[dict[Text, OperationCounts], Meta(max_length=100)] = {}
     """A locustfile's requests once more, by type and name."""
 
@@ -100,10 +102,10 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             for node, sent in part.by_node.items():
                 _add_operations(whole.by_node.setdefault(node, {}), sent)
             _add_operations(whole.named, part.named)
-            add_up(whole.uncorrected, part.uncorrected)
-            add_up(whole.redirects, part.redirects)
-            add_up(whole.failures, part.failures)
-            whole.read_marks += _moved(part.read_marks, part.start - whole.start)
+            add_counts(whole.uncorrected, part.uncorrected)
+            add_counts(whole.redirects, part.redirects)
+            add_counts(whole.failures, part.failures)
+            whole.read_marks += _shift_marks(part.read_marks, part.start - whole.start)
             for name in ("users", "redirected", "in_flight", "not_started", "rate", "still_stalled"):
                 setattr(whole, name, getattr(whole, name) + getattr(part, name))
             for name in ("oldest_in_flight_s", "engine_cpu", "hub_lag_s", "schedule_lag_s", "client_stall_s"):
@@ -123,9 +125,9 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     def requests(self) -> int:
         return sum(counts.requests for sent in self.by_node.values() for counts in sent.values())
 
-    def begin_at(self, start: float) -> None:
+    def move_start(self, start: float) -> None:
         """Change ``start``; the read marks keep their absolute times."""
-        self.read_marks = _moved(self.read_marks, self.start - start)
+        self.read_marks = _shift_marks(self.read_marks, self.start - start)
         self.start = start
 
     def reads_within(self) -> tuple[tuple[float, float, int, int], ...]:
@@ -138,14 +140,14 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
 
 def _add_operations(into: dict[_Key, OperationCounts], more: Mapping[_Key, OperationCounts]) -> None:
     for kind, counts in more.items():
-        if (held := into.get(kind)) is None:
+        if (existing := into.get(kind)) is None:
             into[kind] = OperationCounts(dict(counts.latencies), counts.failed)
         else:
-            add_up(held.latencies, counts.latencies)
-            held.failed += counts.failed
+            add_counts(existing.latencies, counts.latencies)
+            existing.failed += counts.failed
 
 
-def _moved(marks: list[int], seconds: float) -> list[int]:
+def _shift_marks(marks: list[int], seconds: float) -> list[int]:
     """Return the read marks relative to a start that lies ``seconds`` earlier."""
     by = round(seconds * 1000)
     return [value + by if at % 4 < 2 else value for at, value in enumerate(marks)] if by else marks

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
-from confman_tui.clients.redirects import NO_OTHERS
+from confman_tui.clients.redirects import NO_ALIASES
 from confman_tui.settings.scenarios import Reads
 
 
@@ -49,7 +49,7 @@ class Targets:
                 return home
         return self.ready[index % len(self.ready)] if self.ready else None
 
-    def for_entry(self, index: int) -> str | None:
+    def for_endpoint(self, index: int) -> str | None:
         return self.nodes[0] if self.nodes else self.for_any(index)
 
     def for_follower(self, index: int) -> str | None:
@@ -75,7 +75,7 @@ Route = Callable[[Targets, int], str | None]
 
 ROUTES: Final[Mapping[Reads, Route]] = {
     Reads.ALL: Targets.for_any,
-    Reads.ENTRY: Targets.for_entry,
+    Reads.ENTRY: Targets.for_endpoint,
     Reads.LEADER: Targets.for_leader,
     Reads.FOLLOWERS: Targets.for_follower,
 }
@@ -95,7 +95,7 @@ class TargetBoard:
         leader: str | None,
         ready: tuple[str, ...],
         nodes: tuple[str, ...] = (),
-        others: Mapping[str, str] = NO_OTHERS,
+        others: Mapping[str, str] = NO_ALIASES,
     ) -> None:
         """Replace the targets. ``nodes`` are the configured nodes, the endpoint first; empty means those seen so
         far."""

@@ -29,24 +29,24 @@ class _Timespec(ctypes.Structure):
     _fields_ = (("seconds", ctypes.c_long), ("nanoseconds", ctypes.c_long))
 
 
-class _Interval(ctypes.Structure):
+class _Itimerspec(ctypes.Structure):
     _fields_ = (("every", _Timespec), ("first", _Timespec))
 
 
-class TimerFile:
+class TimerfdTimer:
     """A `HubTimer` on a timerfd. Raises OSError or AttributeError on systems without timerfd."""
 
     def __init__(self, loop: Any, call: Callable[[], None]) -> None:
         library = ctypes.CDLL(None, use_errno=True)
         self._settime = library.timerfd_settime
-        self._file = library.timerfd_create(_CLOCK_MONOTONIC, os.O_NONBLOCK | os.O_CLOEXEC)
-        if self._file < 0:
+        self._fd = library.timerfd_create(_CLOCK_MONOTONIC, os.O_NONBLOCK | os.O_CLOEXEC)
+        if self._fd < 0:
             raise OSError(ctypes.get_errno(), "timerfd_create")
-        self._interval = _Interval()
+        self._interval = _Itimerspec()
         self._pointer = ctypes.byref(self._interval)
         self._call = call
-        self._watcher = loop.io(self._file, _READ)
-        self._watcher.start(self._on_time)
+        self._watcher = loop.io(self._fd, _READ)
+        self._watcher.start(self._on_expired)
 
     def set(self, seconds: float) -> None:
         # a value of 0 would disarm the timer
@@ -54,26 +54,26 @@ class TimerFile:
         first = self._interval.first
         first.seconds = whole
         first.nanoseconds = parts
-        self._settime(self._file, 0, self._pointer, None)
+        self._settime(self._fd, 0, self._pointer, None)
 
-    def _on_time(self) -> None:
+    def _on_expired(self) -> None:
         try:
-            os.read(self._file, 8)
+            os.read(self._fd, 8)
         except BlockingIOError:
             return  # set anew since it became readable
         self._call()
 
     def close(self) -> None:
-        if self._file < 0:
+        if self._fd < 0:
             return
         self._watcher.stop()
         self._watcher.close()
         with contextlib.suppress(OSError):
-            os.close(self._file)
-        self._file = -1
+            os.close(self._fd)
+        self._fd = -1
 
 
-class LoopTimer:
+class GeventTimer:
     """A `HubTimer` on a timer of gevent's, for systems without timerfd."""
 
     def __init__(self, loop: Any, call: Callable[[], None]) -> None:
@@ -96,6 +96,6 @@ class LoopTimer:
 def make_timer(loop: Any, call: Callable[[], None]) -> HubTimer:
     """Return the most precise timer that this system has, on gevent's event loop ``loop``."""
     try:
-        return TimerFile(loop, call)
+        return TimerfdTimer(loop, call)
     except (OSError, AttributeError):
-        return LoopTimer(loop, call)
+        return GeventTimer(loop, call)

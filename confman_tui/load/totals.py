@@ -12,23 +12,23 @@ from confman_tui.load.histogram import LatencyCounts, encode, percentiles_us
 from confman_tui.load.run_model import (
     Cause,
     NodeOutcome,
-    Opening,
+    OpeningSeconds,
     OperationOutcome,
     OperationSample,
     RunOutcome,
     SecondSample,
-    Uncorrected,
+    UncorrectedLatencies,
     merged_latencies,
 )
-from confman_tui.load.second import Failure, OperationCounts, SecondCounts, add_up
+from confman_tui.load.second import FailureKey, OperationCounts, SecondCounts, add_counts
 from confman_tui.settings.values import MAX_USERS
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 OPENING_S = 2.0
 """Without a warm-up, a run's first seconds are reported separately."""
-OPENING_SHARE = 0.4
+MAX_OPENING_SHARE = 0.4
 """The opening seconds are not reported separately if they exceed this share of the run."""
-_LATELY = 3
+_RECENT_SECONDS = 3
 """The stall threshold follows the p99 of this many recent seconds."""
 _RUN_PERCENTS = (50.0, 90.0, 95.0, 99.0, 99.9, 99.99)
 
@@ -44,7 +44,7 @@ class _Sums:
         self.uncorrected = LatencyCounts()
         self.redirects = LatencyCounts()
         self.redirected = 0
-        self.failures: dict[Failure, int] = {}
+        self.failures: dict[FailureKey, int] = {}
         self.schedule_lag_s = 0.0
 
     def add(self, second: SecondCounts) -> None:
@@ -58,7 +58,7 @@ class _Sums:
         self.uncorrected.add(second.uncorrected)
         self.redirects.add(second.redirects)
         self.redirected += second.redirected
-        add_up(self.failures, second.failures)
+        add_counts(self.failures, second.failures)
         self.schedule_lag_s = max(self.schedule_lag_s, second.schedule_lag_s)
 
     def merged(self, other: _Sums) -> _Sums:
@@ -70,14 +70,16 @@ class _Sums:
                 whole.named[name] = LatencyCounts.merged(whole.named[name], counts)
             whole.named_failed.update(part.named_failed)
             whole.failed.update(part.failed)
-            add_up(whole.failures, part.failures)
+            add_counts(whole.failures, part.failures)
         whole.uncorrected = LatencyCounts.merged(self.uncorrected, other.uncorrected)
         whole.redirects = LatencyCounts.merged(self.redirects, other.redirects)
         whole.redirected = self.redirected + other.redirected
         whole.schedule_lag_s = max(self.schedule_lag_s, other.schedule_lag_s)
         return whole
 
-    def of(self, kinds: Collection[OperationKind] = tuple(OperationKind), node: str | None = None) -> LatencyCounts:
+    def latencies_of(
+        self, kinds: Collection[OperationKind] = tuple(OperationKind), node: str | None = None
+    ) -> LatencyCounts:
         """Return the latencies of these operations, on one node or on all."""
         return LatencyCounts.merged(
             *(counts for (sent_to, kind), counts in self.latencies.items() if kind in kinds and node in (None, sent_to))
@@ -85,21 +87,21 @@ class _Sums:
 
     def by_operation(self) -> dict[OperationKind, OperationOutcome]:
         sent = {kind for _, kind in self.latencies}
-        return {kind: self._of_operation(kind) for kind in OperationKind if kind in sent}
+        return {kind: self._outcome_of_operation(kind) for kind in OperationKind if kind in sent}
 
-    def _of_operation(self, kind: OperationKind) -> OperationOutcome:
+    def _outcome_of_operation(self, kind: OperationKind) -> OperationOutcome:
         failed = sum(count for (_, sent), count in self.failed.items() if sent is kind)
-        return _operation_outcome(self.of((kind,)), failed)
+        return _operation_outcome(self.latencies_of((kind,)), failed)
 
     @property
     def requests(self) -> int:
         return self.failed.total() + sum(counts.total for counts in self.latencies.values())
 
     def by_node(self) -> tuple[NodeOutcome, ...]:
-        return tuple(self._of_node(node) for node in sorted({node for node, _ in self.latencies}))
+        return tuple(self._outcome_of_node(node) for node in sorted({node for node, _ in self.latencies}))
 
-    def _of_node(self, node: str) -> NodeOutcome:
-        reads, writes = self.of(READ_KINDS, node), self.of(WRITE_KINDS, node)
+    def _outcome_of_node(self, node: str) -> NodeOutcome:
+        reads, writes = self.latencies_of(READ_KINDS, node), self.latencies_of(WRITE_KINDS, node)
         reads_failed = sum(self.failed[node, kind] for kind in READ_KINDS)
         writes_failed = sum(self.failed[node, kind] for kind in WRITE_KINDS)
         percents = percentiles_us(LatencyCounts.merged(reads, writes), (50.0, 99.0))
@@ -116,13 +118,13 @@ class RunTotals:
         """The warm-up, or else the first seconds."""
         self._rest = _Sums()
         self._opening_ends = started + (warmup_s or OPENING_S)
-        self._opened_until = started
+        self._opening_counted_until = started
         self._open_loop = False
         self._not_started = 0
         self._stall_s = 0.0
         self._stalled: set[int] = set()
-        self._lately = deque[int](maxlen=_LATELY)
-        self.late_s = late_write_s(None)
+        self._recent_p99_us = deque[int](maxlen=_RECENT_SECONDS)
+        self.stall_threshold_s = late_write_s(None)
         """A request that has been in flight for longer is a sign of trouble."""
 
     @property
@@ -130,19 +132,19 @@ class RunTotals:
         return self._opening.requests + self._rest.requests
 
     @property
-    def warm(self) -> bool:
-        return not self._warmup_s or not self._opens(self._opened_until)
+    def warmup_over(self) -> bool:
+        return not self._warmup_s or not self._is_in_opening(self._opening_counted_until)
 
-    def _opens(self, at: float) -> bool:
+    def _is_in_opening(self, at: float) -> bool:
         # seconds on the grid end a moment late; half a millisecond past the warm-up still belongs to it
         return at < self._opening_ends - 0.0005
 
     def add(self, second: SecondCounts) -> SecondSample:
         """Add the next second and return its sample. A second that begins in the warm-up belongs to the warm-up."""
-        opening = self._opens(second.start)
+        opening = self._is_in_opening(second.start)
         (self._opening if opening else self._rest).add(second)
         if opening:
-            self._opened_until = second.end
+            self._opening_counted_until = second.end
         self._open_loop = self._open_loop or second.rate > 0 or bool(second.uncorrected)
         self._not_started = second.not_started
         if not (opening and self._warmup_s):
@@ -156,9 +158,9 @@ class RunTotals:
         writes = [part for kind, part in operations.items() if kind in WRITE_KINDS]
         actual = nearest_ranks(second.uncorrected, (50, 99, 100)) if second.uncorrected else [None] * 3
         if p99 is not None:
-            self._lately.append(p99)
-            self.late_s = late_write_s(max(self._lately) / 1e6)
-        causes, texts = _failures_of(second.failures)
+            self._recent_p99_us.append(p99)
+            self.stall_threshold_s = late_write_s(max(self._recent_p99_us) / 1e6)
+        causes, texts = _failures_by_cause_and_text(second.failures)
         return SecondSample(
             start=second.start,
             end=second.end,
@@ -205,10 +207,10 @@ class RunTotals:
         """Return the totals so far; the caller adds the files."""
         left_out = self._warmup_s > 0
         sums = self._rest if left_out else self._opening.merged(self._rest)
-        started = self._opened_until if left_out else self._started
-        reads, writes, whole = sums.of(READ_KINDS), sums.of(WRITE_KINDS), sums.of()
+        started = self._opening_counted_until if left_out else self._started
+        reads, writes, whole = sums.latencies_of(READ_KINDS), sums.latencies_of(WRITE_KINDS), sums.latencies_of()
         by_node = sums.by_node()
-        causes, texts = _failures_of(sums.failures)
+        causes, texts = _failures_by_cause_and_text(sums.failures)
         return RunOutcome(
             started=started,
             ended=max(ended, started),
@@ -221,12 +223,12 @@ class RunTotals:
             **asdict(_percentiles(whole)),
             read_histogram=encode(reads.histogram()),
             write_histogram=encode(writes.histogram()),
-            per_node={held.node: held.requests for held in by_node},
+            per_node={node_outcome.node: node_outcome.requests for node_outcome in by_node},
             redirected=sums.redirected,
             files=(),
             stopped_early=stopped_early,
-            reads_failed=sum(held.reads_failed for held in by_node),
-            writes_failed=sum(held.writes_failed for held in by_node),
+            reads_failed=sum(node_outcome.reads_failed for node_outcome in by_node),
+            writes_failed=sum(node_outcome.writes_failed for node_outcome in by_node),
             redirect_p50_us=percentiles_us(sums.redirects, (50.0,))[50.0],
             redirect_max_us=sums.redirects.greatest,
             opening=self._opening_outcome(ended, left_out=left_out),
@@ -240,13 +242,13 @@ class RunTotals:
             named={name: _operation_outcome(sums.named[name], sums.named_failed[name]) for name in sorted(sums.named)},
         )
 
-    def _opening_outcome(self, ended: float, *, left_out: bool) -> Opening | None:
-        seconds, rest_s = self._opened_until - self._started, ended - self._opened_until
-        if seconds <= 0 or rest_s <= 0 or (not left_out and seconds > OPENING_SHARE * (seconds + rest_s)):
+    def _opening_outcome(self, ended: float, *, left_out: bool) -> OpeningSeconds | None:
+        seconds, rest_s = self._opening_counted_until - self._started, ended - self._opening_counted_until
+        if seconds <= 0 or rest_s <= 0 or (not left_out and seconds > MAX_OPENING_SHARE * (seconds + rest_s)):
             return None
-        first, rest = self._opening.of(), self._rest.of()
+        first, rest = self._opening.latencies_of(), self._rest.latencies_of()
         first_percents, rest_percents = (percentiles_us(counts, (50.0, 99.0)) for counts in (first, rest))
-        return Opening(
+        return OpeningSeconds(
             seconds=seconds,
             ok=first.total,
             failures=self._opening.failed.total(),
@@ -273,15 +275,15 @@ def _operation_sample(counts: OperationCounts, known: tuple[int | None, int | No
     return OperationSample(sum(latencies.values()), counts.failed, p50, p99, latencies)
 
 
-def _failures_of(failures: Mapping[Failure, int]) -> tuple[dict[Cause, int], dict[str, int]]:
+def _failures_by_cause_and_text(failures: Mapping[FailureKey, int]) -> tuple[dict[Cause, int], dict[str, int]]:
     causes: dict[Cause, int] = {}
     texts: dict[str, int] = {}
     for (_, cause, text), count in failures.items():
-        add_up(causes, {cause: count})
-        add_up(texts, {text: count})
+        add_counts(causes, {cause: count})
+        add_counts(texts, {text: count})
     return causes, texts
 
 
-def _percentiles(counts: LatencyCounts) -> Uncorrected:
+def _percentiles(counts: LatencyCounts) -> UncorrectedLatencies:
     p50, p90, p95, p99, p999, p9999 = percentiles_us(counts, _RUN_PERCENTS).values()
-    return Uncorrected(p50, p90, p95, p99, p999, p9999, counts.greatest, encode(counts.histogram()))
+    return UncorrectedLatencies(p50, p90, p95, p99, p999, p9999, counts.greatest, encode(counts.histogram()))

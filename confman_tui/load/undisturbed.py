@@ -7,11 +7,11 @@ import gc
 import sys
 from collections.abc import Iterator
 
-_SWITCH_S = 0.00002
+_SWITCH_INTERVAL_S = 0.00002
 
 
 @contextlib.contextmanager
-def undisturbed() -> Iterator[None]:
+def tuned_gil_and_gc() -> Iterator[None]:
     """Shorten the GIL's switch interval and freeze existing objects for the duration of a run.
 
     A computing thread holds the GIL for 5 ms, and each system call of the engine releases it: while the TUI is drawn, a
@@ -21,7 +21,7 @@ def undisturbed() -> Iterator[None]:
     objects are frozen (`gc.freeze`); those that were frozen before stay frozen.
     """
     interval = sys.getswitchinterval()
-    sys.setswitchinterval(_SWITCH_S)
+    sys.setswitchinterval(_SWITCH_INTERVAL_S)
     ours = gc.get_freeze_count() == 0
     gc.collect()
     if ours:

@@ -27,7 +27,7 @@ def client_options(user: Any, shared: RunContext) -> ClientOptions:
     if user.client.auth_header:
         headers["Authorization"] = user.client.auth_header
     options = ClientOptions(
-        shared.most_bytes, user.network_timeout, user.ssl_context_factory, user.connection_timeout, headers
+        shared.max_body_bytes, user.network_timeout, user.ssl_context_factory, user.connection_timeout, headers
     )
     return replace(options, proxy=(user.proxy_host, user.proxy_port)) if user.proxy_host else options
 

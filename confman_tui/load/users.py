@@ -32,13 +32,13 @@ from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, UsageError
 from confman_tui.history.operation import Operation
 from confman_tui.load import context, locust_hacks
-from confman_tui.load.calls import Asked, mixed
-from confman_tui.load.causes import RequestFailure, of_error
+from confman_tui.load.calls import PreparedRequest, weighted_mix
+from confman_tui.load.causes import RequestFailure, failure_from_error
 from confman_tui.load.connection import CONNECTION_TIMEOUT_S
 from confman_tui.load.context import RunContext
 from confman_tui.load.entries import Mutation
-from confman_tui.load.exchange import Exchange, Redirect, ping
-from confman_tui.load.run_model import CAUSE_WORDS, LOCUST_ROWS, Cause
+from confman_tui.load.exchange import Redirect, UserRequestSender, ping
+from confman_tui.load.run_model import CAUSE_TEXT, LOCUST_ROWS, Cause
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Route
 from confman_tui.load.user_options import apply_plan, client_options
@@ -52,13 +52,13 @@ MAX_REDIRECTS = 2
 """For subclasses that let Locust's own client follow redirects."""
 PAUSE_S = (0.1, 0.25)
 """The minimum and maximum back-off after a failed request."""
-_STEP_S = 0.02
-_TROUBLE = frozenset(
+_TARGET_CHECK_EVERY_S = 0.02
+_OUTAGE_CAUSES = frozenset(
     (Cause.REFUSED, Cause.RESET, Cause.TIMEOUT, Cause.NO_LEADER, Cause.NOT_REPLICATED, Cause.REDIRECTED_AGAIN)
 )
 """Failures that point to a cluster in trouble, as opposed to a wrong key, a path that does not exist or a hostile
 node."""
-_OF_SERVERS = frozenset((Cause.OTHER, Cause.ERROR_STATUS, Cause.REDIRECTED_AWAY))
+_CAUSES_WITH_SERVER_TEXT = frozenset((Cause.OTHER, Cause.ERROR_STATUS, Cause.REDIRECTED_AWAY))
 """Failures whose texts contain text from a server, which may be different each time."""
 
 
@@ -84,9 +84,9 @@ class ConfmanUser(FastHttpUser):
         apply_plan(self, shared)
         super().__init__(environment)
         self.shared: RunContext = shared
-        self.number = shared.enrol()
+        self.number = shared.allocate_user_number()
         options = client_options(self, shared)
-        self._exchange = Exchange(shared, options, self.is_answered_by, shared.client_for_user(options))
+        self._sender = UserRequestSender(shared, options, self.is_answered_by, shared.client_for_user(options))
         # For subclasses: the current request, or the latest one.
         self.node = ""
         """The base URL that the request was sent to first."""
@@ -96,30 +96,32 @@ class ConfmanUser(FastHttpUser):
         self.failure: RequestFailure | None = None
         self.due = self.late_s = 0.0
         """Open loop: when the request was due, and how much later it began."""
-        self._paused_s = 0.0
+        self._back_off_s = 0.0
         """The back-off after the latest request, if that failed. It counts towards the think time."""
         self._waiter: Any = None
         """Open loop: this user's place in the queue while it waits."""
         plan = shared.plan
-        self._next_call = shared.next_call
+        self._next_request = shared.next_request
         if shared.stock:
-            self._next_call = mixed(shared.call_makers, Workload.put_get(min(1.0, max(0.0, self.write_share))).mix)
-        self._wait = self.pause_between_s if shared.stock else plan.wait_s
+            self._next_request = weighted_mix(
+                shared.request_factories, Workload.put_get(min(1.0, max(0.0, self.write_share))).mix
+            )
+        self._think_range_s = self.pause_between_s if shared.stock else plan.wait_s
 
     @property
     def redirect(self) -> Redirect | None:
-        return self._exchange.redirect
+        return self._sender.redirect
 
     def is_answered_by(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 holds the current request's expected result. Subclasses may check more."""
-        return self._exchange.asked.is_in(body)
+        return self._sender.prepared.is_in(body)
 
     def wait_time(self) -> float:
         if self.shared.schedule is not None:
             return 0.0
-        least, most = self._wait
-        think_s = least if least == most else random.uniform(least, most)
-        return think_s if self.failure is None else max(0.0, think_s - self._paused_s)
+        low, high = self._think_range_s
+        think_s = low if low == high else random.uniform(low, high)
+        return think_s if self.failure is None else max(0.0, think_s - self._back_off_s)
 
     def stop(self, force: bool = False) -> bool:
         """End this user; without ``force`` never in the middle of a request.
@@ -131,13 +133,13 @@ class ConfmanUser(FastHttpUser):
             return bool(super().stop(force))
         locust_hacks.stop_after_task(self)
         if self._waiter is not None and self.shared.schedule is not None:
-            self.shared.schedule.dismiss(self._waiter)
+            self.shared.schedule.cancel_wait(self._waiter)
         return False
 
     def on_stop(self) -> None:
         """Close the connections: Locust leaves them to the garbage collector."""
         self.shared.stalls.end_wait(self.number, now())
-        self._exchange.close()
+        self._sender.close()
         self.client.client.close()
 
     @task
@@ -147,18 +149,18 @@ class ConfmanUser(FastHttpUser):
             raise StopUser
         schedule = shared.schedule
         due = self._wait_until_due(schedule) if schedule is not None else None
-        kind, asked = self._next_call()
-        route = shared.write_route if isinstance(asked, Mutation) else shared.read_route
+        kind, prepared = self._next_request()
+        route = shared.write_route if isinstance(prepared, Mutation) else shared.read_route
         node = self._choose_node(route)
         if node is None:
             return
         started = now()
         shared.in_flight[self.number] = started
-        shared.stalls.sent(self.number, started)
+        shared.stalls.on_request_sent(self.number, started)
         limit_s = inf if shared.balancer is None else shared.balancer.time_left_s(node)
-        late_s = schedule.began(due, started) if schedule is not None and due is not None else None
-        if isinstance(asked, Mutation):
-            self.write, asked.started = asked, started
+        late_s = schedule.record_start(due, started) if schedule is not None and due is not None else None
+        if isinstance(prepared, Mutation):
+            self.write, prepared.started = prepared, started
             if shared.observer is not None:
                 shared.observer.started(started)
         event = {"start_time": time.time(), "node": node, "late_us": None if late_s is None else int(late_s * 1e6)}
@@ -166,90 +168,90 @@ class ConfmanUser(FastHttpUser):
         self.node, self.due, self.late_s = node, due or 0.0, late_s or 0.0
         self.begun = begun = time.perf_counter()
         try:
-            failure = self._exchange.send(node, asked, limit_s)
+            failure = self._sender.send(node, prepared, limit_s)
         except BaseException as error:
             # killed: the stock command leaves such requests out of its statistics
             if shared.stopping:
-                self._end(asked, due, of_error(error), event, begun)
+                self._report_request_end(prepared, due, failure_from_error(error), event, begun)
             shared.in_flight.pop(self.number, None)
             raise
-        self._end(asked, due, failure, event, begun)
+        self._report_request_end(prepared, due, failure, event, begun)
         if failure is not None:
-            self._recover(failure, route, started)
+            self._handle_failure(failure, route, started)
 
-    def _recover(self, failure: RequestFailure, route: Route, started: float) -> None:
+    def _handle_failure(self, failure: RequestFailure, route: Route, started: float) -> None:
         shared, failed_at = self.shared, now()
         if shared.stopping:
             shared.stalls.end_wait(self.number, failed_at)
             return
         if shared.balancer is not None:
             responds = partial(ping, shared, client_options(self, shared))
-            shared.balancer.failed(self._exchange.node, failure.cause, started, responds)
+            shared.balancer.on_failure(self._sender.node, failure.cause, started, responds)
         if shared.schedule is not None:
-            shared.stalls.idles(self.number, partial(self._would_use, route))
+            shared.stalls.mark_idle(self.number, partial(self._would_use, route))
             return
-        self._pause(route, self.node)
-        self._paused_s = now() - failed_at
-        shared.stalls.thinks(self.number, now())
+        self._back_off(route, self.node)
+        self._back_off_s = now() - failed_at
+        shared.stalls.begin_think_time(self.number, now())
 
     def _would_use(self, route: Route, node: str) -> bool:
         balancer, targets = self.shared.balancer, self.shared.board.current
         return balancer.would_use(targets, self.number, node) if balancer else route(targets, self.number) == node
 
-    def _end(
+    def _report_request_end(
         self,
-        asked: Asked,
+        prepared: PreparedRequest,
         due: float | None,
         failure: RequestFailure | None,
         event: dict[str, Any],
         begun: float,
     ) -> None:
         took_s = time.perf_counter() - begun
-        shared, exchange, ended = self.shared, self._exchange, now()
+        shared, sender, ended = self.shared, self._sender, now()
         del shared.in_flight[self.number]
         self.failure, self.write = failure, None
         if failure is None:
-            shared.stalls.succeeded(self.number, ended, self.node)
+            shared.stalls.on_success(self.number, ended, self.node)
         else:
-            shared.stalls.failed(self.number)
-            if failure.cause in _OF_SERVERS and not shared.bounded(failure.text):
-                failure.text = f"{CAUSE_WORDS[failure.cause]}: further texts"
-            if failure.cause in _TROUBLE:
+            shared.stalls.on_failure(self.number)
+            if failure.cause in _CAUSES_WITH_SERVER_TEXT and not shared.admit_error_text(failure.text):
+                failure.text = f"{CAUSE_TEXT[failure.cause]}: further texts"
+            if failure.cause in _OUTAGE_CAUSES:
                 shared.report_trouble(ended, f"a request failed: {failure}")
-        if isinstance(asked, Mutation) and shared.observer is not None:
-            outcome = asked.outcome if failure is None else failure.write_outcome
+        if isinstance(prepared, Mutation) and shared.observer is not None:
+            outcome = prepared.outcome if failure is None else failure.write_outcome
             shared.observer.ended(
                 Operation(
-                    asked.kind,
-                    asked.namespace,
-                    asked.key,
-                    asked.digest,
-                    asked.started,
+                    prepared.kind,
+                    prepared.namespace,
+                    prepared.key,
+                    prepared.digest,
+                    prepared.started,
                     ended,
-                    exchange.node,
+                    sender.node,
                     outcome,
                     due,
                     self.number,
-                    asked.revision,
+                    prepared.revision,
                     failure is not None and failure.rejected,
                 )
             )
         self.client.request_event.fire(
             response_time=took_s * 1000,
-            response_length=exchange.body_bytes,
-            response=exchange.response,
+            response_length=sender.body_bytes,
+            response=sender.response,
             context=self.context(),
             exception=failure,
-            url=event["node"] + asked.request.path,
-            redirect_us=exchange.redirect_us,
+            url=event["node"] + prepared.request.path,
+            redirect_us=sender.redirect_us,
             **event,
         )
 
     def _wait_until_due(self, schedule: Schedule) -> float:
         """Wait for an open loop's next request and return its due time. Raises StopUser if stopped meanwhile."""
-        due = schedule.take(now())
+        due = schedule.take_due(now())
         if due is None:
-            self._waiter = waiter = schedule.waiter()
+            self._waiter = waiter = schedule.new_waiter()
             try:
                 due = schedule.wait(waiter)
             finally:
@@ -265,14 +267,14 @@ class ConfmanUser(FastHttpUser):
             node = route(shared.board.current, self.number)
             if node is not None or shared.stopping:
                 return node
-            gevent.sleep(_STEP_S)
+            gevent.sleep(_TARGET_CHECK_EVERY_S)
 
-    def _pause(self, route: Route, failed: str) -> None:
+    def _back_off(self, route: Route, failed: str) -> None:
         """Sleep after a failure, at most until polling names another node than ``failed``."""
         shared = self.shared
         until = now() + random.uniform(*PAUSE_S)
         while not shared.stopping and (left := until - now()) > 0:
-            gevent.sleep(min(left, _STEP_S))
+            gevent.sleep(min(left, _TARGET_CHECK_EVERY_S))
             if shared.balancer is None and route(shared.board.current, self.number) not in (None, failed):
                 return
 
@@ -304,7 +306,7 @@ def _configure_from_variables(environment: Any, **_: Any) -> None:
         return
     shares = [getattr(user, "write_share", None) for user in environment.user_classes]
     try:
-        shared = context.from_variables(
+        shared = context.context_from_variables(
             os.environ,
             environment.host or ConfmanUser.host,
             reads=any(share is not None and share < 1.0 for share in shares),
@@ -313,4 +315,4 @@ def _configure_from_variables(environment: Any, **_: Any) -> None:
     except UsageError as error:
         sys.stderr.write(f"{error}\n")
         raise SystemExit(EXIT_USAGE) from None
-    context.inject(environment, shared)
+    context.attach_context(environment, shared)

@@ -9,13 +9,13 @@ from confman_tui.clients.node_names import full_name
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import Poll
 
-RECENT_S = 1.5
+LEADER_REPORT_MAX_AGE_S = 1.5
 """How long one member's report of the leader counts while other members respond."""
-_SWITCHES = 2
+_MIN_MEMBER_SWITCHES = 2
 """One switch to another member is not enough: two restarted pods may have swapped their addresses."""
 
 
-class BalancerWatch:
+class BalancerDetector:
     """Detects a load balancer, gateway or proxy by its changing responders, and rewrites its polls as a proxy's."""
 
     def __init__(self, membership: Membership) -> None:
@@ -24,7 +24,7 @@ class BalancerWatch:
         self._switches = Counter[str]()
         self._recent: dict[tuple[str, str], Poll] = {}
 
-    def screen(self, poll: Poll, membership: Membership) -> Poll:
+    def filter_poll(self, poll: Poll, membership: Membership) -> Poll:
         """Return a balancer's poll with the best recent report of the leader, and any other poll unchanged."""
         responder, node = poll.own_name, poll.node
         if responder is None or poll.proxy:
@@ -32,11 +32,11 @@ class BalancerWatch:
         before, self._responder[node] = self._responder.get(node, responder), responder
         if before != responder and (not membership.reported or _are_members(membership, before, responder)):
             self._switches[node] += 1
-            if self._switches[node] >= _SWITCHES:
+            if self._switches[node] >= _MIN_MEMBER_SWITCHES:
                 self.endpoints.add(node)
         if node not in self.endpoints:
             return poll
-        self._recent = {key: one for key, one in self._recent.items() if poll.sent - one.sent < RECENT_S}
+        self._recent = {key: one for key, one in self._recent.items() if poll.sent - one.sent < LEADER_REPORT_MAX_AGE_S}
         self._recent[node, responder] = poll
         # A member that is cut off knows no leader, which says nothing of the others.
         responses = [one for one in self._recent.values() if one.node == node]

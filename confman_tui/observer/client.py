@@ -20,8 +20,7 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.operation import WRITES, Kind, Operation, OperationSink
 from confman_tui.observer.messages import (
-    BeAlert,
-    BookWrites,
+    EndRecoveryTracking,
     MembersRead,
     ModeChanged,
     NodePolled,
@@ -29,30 +28,31 @@ from confman_tui.observer.messages import (
     ObserverCrashed,
     ObserverOptions,
     OperationEnded,
-    Polling,
+    PollFaster,
+    PollingStarted,
     ProbeStopped,
     ProbeWriteStarted,
     RegistersStopped,
-    ReturnEnded,
     ScrapeAll,
+    SetWriteLogging,
     StartProbe,
     StartRegisters,
     StopProbe,
     StopRegisters,
     ToObserver,
     ToProgram,
-    WatchReturn,
+    TrackRecovery,
 )
 from confman_tui.workloads.probe import idle_key, key_prefix
 
-MODULE = "confman_tui.observer.process"
-UP_WITHIN_S = 20.0
+OBSERVER_MODULE = "confman_tui.observer.process"
+START_TIMEOUT_S = 20.0
 """How long the process may take to start: importing its packages takes seconds on a busy machine."""
-PROBE_STOPS_WITHIN_S = 4.0
+PROBE_STOP_TIMEOUT_S = 4.0
 """Slightly more than the deadline of a probe write."""
-REGISTERS_STOP_WITHIN_S = 3.0
-ENDS_WITHIN_S = 1.0
-RESTART_S = 3.0
+REGISTERS_STOP_TIMEOUT_S = 3.0
+EXIT_TIMEOUT_S = 1.0
+MIN_RESTART_INTERVAL_S = 3.0
 
 
 class Observer:
@@ -62,12 +62,12 @@ class Observer:
     """The number of poll requests so far; the next two attributes count likewise."""
     probe_writes = 0
     scrapes = 0
-    alert = False
+    polling_fast = False
     run_probe_s = 0.0
     """`SetWriteLogging.probe_s` for the next run."""
-    _probing = _booking = _closed = _began = False
-    _alert_since = _alert_s = _booking_since = _spawned = 0.0
-    _last_words = _registers_run = ""
+    _probing = _logging_writes = _closed = _began = False
+    _fast_since = _fast_total_s = _logging_since = _spawned_at = 0.0
+    _crash_error = _registers_run_id = ""
     _process: ChildProcess | None = None
     _pipe: MessagePipe | None = None
     _ended: asyncio.Event | None = None
@@ -105,7 +105,7 @@ class Observer:
         self._on_scrape = on_scrape
         self._command = command
         self._run_ids: list[str] = []
-        self._up = asyncio.Event()
+        self._polling_started = asyncio.Event()
         self._probe_stopped = asyncio.Event()
 
     # -- start and stop
@@ -115,22 +115,22 @@ class Observer:
         time."""
         self._spawn()
         assert self._ended is not None
-        waits = [asyncio.create_task(event.wait()) for event in (self._up, self._ended)]
+        waits = [asyncio.create_task(event.wait()) for event in (self._polling_started, self._ended)]
         try:
-            await asyncio.wait(waits, timeout=UP_WITHIN_S, return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait(waits, timeout=START_TIMEOUT_S, return_when=asyncio.FIRST_COMPLETED)
         finally:
             for wait in waits:
                 wait.cancel()
-        if not self._up.is_set():
-            why = self._last_words or f"not within {UP_WITHIN_S:g} s"
-            if self._ended.is_set() and not self._last_words and self._process is not None:
-                why = self._process.how_it_ended()
+        if not self._polling_started.is_set():
+            why = self._crash_error or f"not within {START_TIMEOUT_S:g} s"
+            if self._ended.is_set() and not self._crash_error and self._process is not None:
+                why = self._process.exit_text()
             await self.stop()
             raise ClusterError(f"the polling process did not begin: {why}")
         self._began = True
 
     def _spawn(self) -> None:
-        self._spawned = time.monotonic()
+        self._spawned_at = time.monotonic()
         # each process has its own keys: if two probes wrote the same key, one write would seem altered
         run_id = secrets.token_hex(3)
         self._run_ids.append(run_id)
@@ -138,7 +138,7 @@ class Observer:
         offset = self._clock() - time.monotonic()
         options = replace(self._options, run_id=run_id, clock_offset=offset, write_times=write_times)
         try:
-            process = start(MODULE, inherit=(write_times,), command=self._command)
+            process = start(OBSERVER_MODULE, inherit=(write_times,), command=self._command)
         except OSError as error:
             raise ClusterError(f"the polling process can't be started: {error.strerror}") from None
         assert process.stdin is not None
@@ -151,30 +151,30 @@ class Observer:
             process.stdin.fileno(),
             ToProgram,
             self._on_message,
-            lambda: self._lost(process, ended),
+            lambda: self._on_process_ended(process, ended),
         )
         self._pipe.send(options)
 
-    def _lost(self, process: ChildProcess, ended: asyncio.Event) -> None:
+    def _on_process_ended(self, process: ChildProcess, ended: asyncio.Event) -> None:
         ended.set()
         self._probe_stopped.set()
         self._registers_stopped.set()
         if process is self._process and self._began and not self._closed:
-            why = self._last_words or process.how_it_ended()
+            why = self._crash_error or process.exit_text()
             self._on_trouble(f"the polling process ended ({why}) and is being restarted")
             self._restarting = asyncio.get_running_loop().create_task(self._restart(), name="observer restarts")
 
     async def _restart(self) -> None:
-        self._let_go()
-        self._last_words = ""
+        self._release_process()
+        self._crash_error = ""
         while True:
-            await asyncio.sleep(max(0.0, self._spawned + RESTART_S - time.monotonic()))
+            await asyncio.sleep(max(0.0, self._spawned_at + MIN_RESTART_INTERVAL_S - time.monotonic()))
             try:
                 self._spawn()
                 break
             except ClusterError as error:
                 self._on_trouble(str(error))
-        self._send(BookWrites(self._booking, self.run_probe_s))
+        self._send(SetWriteLogging(self._logging_writes, self.run_probe_s))
         if self._probing:
             self._send(StartProbe())
         # Registers are not started again: the new process would repeat values that the old one wrote.
@@ -190,11 +190,11 @@ class Observer:
             pipe.stop_sending()
             process.close_input()
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(ENDS_WITHIN_S):
+                async with asyncio.timeout(EXIT_TIMEOUT_S):
                     await ended.wait()
-        self._let_go()
+        self._release_process()
 
-    def _let_go(self) -> None:
+    def _release_process(self) -> None:
         process, self._process = self._process, None
         pipe, self._pipe = self._pipe, None
         if pipe is not None:
@@ -208,18 +208,18 @@ class Observer:
 
     # -- slow and fast polling
 
-    def sign(self, reason: str) -> None:
-        self._send(BeAlert(reason))
+    def poll_faster(self, reason: str) -> None:
+        self._send(PollFaster(reason))
 
-    def alert_seconds(self) -> float:
-        return self._alert_s + (self._clock() - self._alert_since if self.alert else 0.0)
+    def fast_polling_seconds(self) -> float:
+        return self._fast_total_s + (self._clock() - self._fast_since if self.polling_fast else 0.0)
 
     def _on_mode_changed(self, alert: bool, at: float, reason: str) -> None:
-        if alert and not self.alert:
-            self._alert_since = at
-        elif self.alert and not alert:
-            self._alert_s += max(0.0, at - self._alert_since)
-        self.alert = alert
+        if alert and not self.polling_fast:
+            self._fast_since = at
+        elif self.polling_fast and not alert:
+            self._fast_total_s += max(0.0, at - self._fast_since)
+        self.polling_fast = alert
         self._on_mode(alert, at, reason)
 
     def scrape_all(self) -> None:
@@ -232,12 +232,12 @@ class Observer:
         self._probing = True
         self._send(StartProbe())
 
-    def book(self, booking: bool) -> None:
+    def set_write_logging(self, enabled: bool) -> None:
         """Set whether probe writes from now on get unique keys and go into the write log."""
-        if booking and not self._booking:
-            self._booking_since = self._clock()
-        self._booking = booking
-        self._send(BookWrites(booking, self.run_probe_s))
+        if enabled and not self._logging_writes:
+            self._logging_since = self._clock()
+        self._logging_writes = enabled
+        self._send(SetWriteLogging(enabled, self.run_probe_s))
 
     async def stop_probe(self, within_s: float | None = None) -> None:
         """Stop the probe, and wait for its writes in flight until their deadline or for ``within_s`` seconds."""
@@ -247,10 +247,10 @@ class Observer:
         self._probe_stopped.clear()
         self._send(StopProbe())
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(PROBE_STOPS_WITHIN_S if within_s is None else within_s):
+            async with asyncio.timeout(PROBE_STOP_TIMEOUT_S if within_s is None else within_s):
                 await self._probe_stopped.wait()
 
-    def is_spent_key(self, key: str) -> bool:
+    def is_retired_probe_key(self, key: str) -> bool:
         present = self._run_ids[-1] if self._run_ids else ""
         return any(key.startswith(key_prefix(run_id)) for run_id in self._run_ids) and key != idle_key(present)
 
@@ -258,30 +258,30 @@ class Observer:
 
     def start_registers(self, run_id: str) -> None:
         """Write and read registers from now on; ``run_id`` must not have been used before."""
-        self._registers_run = run_id
+        self._registers_run_id = run_id
         self._send(StartRegisters(run_id))
 
-    def drop_registers(self) -> None:
-        if self._registers_run:
-            self._registers_run = ""
+    def stop_registers_nowait(self) -> None:
+        if self._registers_run_id:
+            self._registers_run_id = ""
             self._send(StopRegisters())
 
     async def stop_registers(self) -> None:
         """Stop writing and reading registers; every operation has been reported when this returns."""
-        if not self._registers_run or self._pipe is None:
+        if not self._registers_run_id or self._pipe is None:
             return
         self._registers_stopped.clear()
-        self.drop_registers()
+        self.stop_registers_nowait()
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(REGISTERS_STOP_WITHIN_S):
+            async with asyncio.timeout(REGISTERS_STOP_TIMEOUT_S):
                 await self._registers_stopped.wait()
 
-    def watch_return(self, node: str) -> None:
+    def track_recovery(self, node: str) -> None:
         """Poll fast for a node that was just restored and, if the probe may write, check when its reads catch up."""
-        self._send(WatchReturn(node, secrets.token_hex(4)))
+        self._send(TrackRecovery(node, secrets.token_hex(4)))
 
-    def end_return(self, node: str) -> None:
-        self._send(ReturnEnded(node))
+    def end_recovery_tracking(self, node: str) -> None:
+        self._send(EndRecoveryTracking(node))
 
     # -- messages
 
@@ -312,14 +312,14 @@ class Observer:
                 writes.started(at)
             case OperationEnded(write) if write.kind in WRITES:
                 # the key of a late report from an earlier run may have been removed since, and would seem lost
-                writes.ended(structs.replace(write, kind=Kind.PROBE) if write.start < self._booking_since else write)
+                writes.ended(structs.replace(write, kind=Kind.PROBE) if write.start < self._logging_since else write)
             case OperationEnded(operation):
                 self._on_register(operation)
-            case Polling():
-                self._up.set()
+            case PollingStarted():
+                self._polling_started.set()
             case ProbeStopped():
                 self._probe_stopped.set()
             case RegistersStopped():
                 self._registers_stopped.set()
             case ObserverCrashed(error):
-                self._last_words = error
+                self._crash_error = error

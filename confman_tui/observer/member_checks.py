@@ -11,7 +11,7 @@ from typing import Final
 
 import httpx
 
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.light_transport import LightTransport
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll, PollKind
 from confman_tui.cluster.watch_mode import DEADLINE_S
@@ -19,18 +19,18 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems.signs import Sign, Signs
 
-QUIET_S: Final = 5.0
+QUIET_INTERVAL_S: Final = 5.0
 """The time between two checks of a member while the cluster is healthy."""
-TROUBLE_S: Final = 1.0
+TROUBLE_INTERVAL_S: Final = 1.0
 """The time between checks while polling is fast, the check fails, or the leader is unreachable."""
-CHANGED_S: Final = 0.1
+AFTER_CHANGE_INTERVAL_S: Final = 0.1
 """The minimum time between checks after the leader or a node's state has changed."""
 TIMEOUT_S: Final = 2.0
 _NO_CHECK: Final = MemberCheck()
 
 
 @dataclass(slots=True)
-class _Checks:
+class _EndpointChecks:
     """The state of one endpoint's checks."""
 
     latest: MemberCheck = _NO_CHECK
@@ -50,14 +50,14 @@ class MemberChecker:
         transport: LightTransport,
         clock: Clock,
         poll_timeout_s: float,
-        client: ConfmanClient | None = None,
+        client: ClusterClient | None = None,
     ) -> None:
         self._client = client
-        self._signs = signs
+        self._health_requests = signs
         self._transport = transport
         self._clock = clock
         self._timeout_s = max(TIMEOUT_S, poll_timeout_s)
-        self._checks: defaultdict[str, _Checks] = defaultdict(_Checks)
+        self._checks: defaultdict[str, _EndpointChecks] = defaultdict(_EndpointChecks)
 
     def attach(self, poll: Poll) -> Poll:
         """Add the latest check that had ended before the poll was sent, so that the status is never the older one."""
@@ -74,8 +74,8 @@ class MemberChecker:
         if checks.task is not None or not (silent or (poll.ready and not poll.learner)):
             return
         failing = checks.latest.serves is False
-        every_s = TROUBLE_S if alert or failing or view.leader_is_unreachable else QUIET_S
-        if view.at - checks.began >= (CHANGED_S if view.changed_at > checks.began else every_s):
+        every_s = TROUBLE_INTERVAL_S if alert or failing or view.leader_is_unreachable else QUIET_INTERVAL_S
+        if view.at - checks.began >= (AFTER_CHANGE_INTERVAL_S if view.changed_at > checks.began else every_s):
             checks.began = view.at
             checks.task = asyncio.create_task(self._check(poll.node, silent), name=f"check {poll.node}")
 
@@ -87,31 +87,33 @@ class MemberChecker:
         await self._transport.aclose()
 
     async def _check(self, node: str, silent: bool) -> None:
-        checks, signs = self._checks[node], self._signs
+        checks, signs = self._checks[node], self._health_requests
         sign = (silent and signs.serves_without_status) or signs.serves
-        asking = asyncio.create_task(self._ask(node, sign))
+        serve_check = asyncio.create_task(self._send_check(node, sign))
         try:
-            if not silent or (signs.responds is not None and await self._ask(node, signs.responds)):
+            if not silent or (signs.responds is not None and await self._send_check(node, signs.responds)):
                 checks.latest = replace(checks.latest, responded_at=checks.began)
-            serves = await asking
+            serves = await serve_check
             responded_at = checks.began if serves else checks.latest.responded_at
             checks.latest, checks.ended = MemberCheck(checks.began, responded_at, serves), self._clock()
         finally:
-            asking.cancel()
+            serve_check.cancel()
             checks.task = None
 
-    async def _ask(self, node: str, sign: Sign) -> bool | None:
+    async def _send_check(self, node: str, sign: Sign) -> bool | None:
         """Return whether the check passes, or None after a broken connection or a timeout while this process was
         paused."""
-        asked, began = sign.request, self._clock()
+        check_request, began = sign.request, self._clock()
         self._checks[node].requests += 1
-        request = httpx.Request(asked.method, node + asked.path, content=asked.body, headers=asked.headers)
+        request = httpx.Request(
+            check_request.method, node + check_request.path, content=check_request.body, headers=check_request.headers
+        )
         with suppress(httpx.HTTPError, ClusterError):
             try:
                 async with asyncio.timeout(self._timeout_s):
                     if sign.as_client and self._client is not None:
-                        answer = await self._client.invoke(node, asked)
-                        return sign.holds(answer.status, answer.body)
+                        client_response = await self._client.invoke(node, check_request)
+                        return sign.holds(client_response.status, client_response.body)
                     response = await self._transport.handle_async_request(request)
                     return sign.holds(response.status_code, await response.aread())
             except TimeoutError:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from math import inf
 from typing import Final
 
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.cluster.discovery import TIMEOUT_S
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import ListedVoters, Poll
@@ -19,7 +19,7 @@ EVERY_S: Final = 1.0
 class MemberLists:
     """Starts a request when a poll finds it due, and attaches the result to the following polls."""
 
-    def __init__(self, client: ConfmanClient) -> None:
+    def __init__(self, client: ClusterClient) -> None:
         self._client = client
         self._lists: dict[str, ListedVoters] = {}
         self._leaders: dict[str, str | None] = {}

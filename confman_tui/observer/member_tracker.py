@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import replace
 
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.cluster.discovery import TIMEOUT_S, discoverable
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import OTHER_CLUSTER, ClusterView, Poll, PollKind
@@ -16,20 +16,20 @@ from confman_tui.core.quorum import quorum_of
 from confman_tui.observer.messages import MembersRead
 from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
 
-EVERY_S = 1.0
-EVERY_POLLS = 4
+MIN_READ_INTERVAL_S = 1.0
+MIN_POLLS_PER_READ = 4
 """The member list is read at most once in this many polls of a node."""
 UNREADABLE_EVERY_S = 30.0
 """The interval while the member list has never been readable: a server may log each denied request."""
 
 
-class MemberWatch:
+class MemberTracker:
     """Re-reads the member list and checks each node's cluster identity. Driven by the polls, without its own timer."""
 
     def __init__(
         self,
         membership: Membership,
-        client: ConfmanClient,
+        client: ClusterClient,
         report: Callable[[MembersRead], None],
         clock: Clock,
         *,
@@ -44,15 +44,15 @@ class MemberWatch:
         self._identity = set(membership.identity)
         self._raft_ids = {m.endpoint: m.raft_id for m in membership.members if m.endpoint and membership.reported}
         """The Raft ID that each endpoint reported when it last belonged to this cluster."""
-        self._voted: set[str] = set()
+        self._seen_voters: set[str] = set()
         self._responding: set[str] = set()
         self._foreign: set[str] = set()
         self._proxies = set(membership.proxies)
         self._read_at = clock()
-        self._due = 0.0
+        self._next_read_at = 0.0
         self._reading: asyncio.Task[None] | None = None
 
-    def screen(self, poll: Poll) -> Poll:
+    def filter_poll(self, poll: Poll) -> Poll:
         """Return the poll, or a failed poll if a node of another cluster responded.
 
         A former voter that is now a learner is reported as not ready: the cluster can't spare another voter yet.
@@ -73,10 +73,10 @@ class MemberWatch:
         self._raft_ids[poll.node] = poll.own_name
         if poll.proxy:
             self._proxies.add(poll.node)
-        self._voted.update(member.raft_id for member in self._membership.voters)
+        self._seen_voters.update(member.raft_id for member in self._membership.voters)
         if poll.ready and not poll.learner:
-            self._voted.add(poll.own_name)
-        elif poll.learner and poll.own_name in self._voted and self._system.members_rejoin:
+            self._seen_voters.add(poll.own_name)
+        elif poll.learner and poll.own_name in self._seen_voters and self._system.members_rejoin:
             return replace(poll, ready=False, learner=False)
         return poll
 
@@ -88,13 +88,13 @@ class MemberWatch:
     def read_if_due(self, poll: Poll, view: ClusterView, poll_s: float) -> bool:
         """Start reading the member list from the polled node, if due and no node is better informed. Return whether it
         did."""
-        if self._system is None or view.at < self._due or self._reading is not None or poll.own_name is None:
+        if self._system is None or view.at < self._next_read_at or self._reading is not None or poll.own_name is None:
             return False
         # A node without a leader may have an outdated list, which is only better than none.
         if poll.node != view.write_endpoint and (view.write_endpoint or self._membership.reported):
             return False
-        self._due = view.at + max(EVERY_S, EVERY_POLLS * poll_s) - poll_s / 2
-        self._reading = asyncio.create_task(self._read(poll.node), name="member list")
+        self._next_read_at = view.at + max(MIN_READ_INTERVAL_S, MIN_POLLS_PER_READ * poll_s) - poll_s / 2
+        self._reading = asyncio.create_task(self._read_member_list(poll.node), name="member list")
         return True
 
     async def stop(self) -> None:
@@ -102,7 +102,7 @@ class MemberWatch:
             reading.cancel()
             await asyncio.gather(reading, return_exceptions=True)
 
-    async def _read(self, node: str) -> None:
+    async def _read_member_list(self, node: str) -> None:
         at, before = self._clock(), self._membership
         try:
             async with asyncio.timeout(TIMEOUT_S):
@@ -113,12 +113,12 @@ class MemberWatch:
             self._reading = None
         uncertainty_s = at - self._read_at
         if listed is not None:
-            self._membership, self._read_at = self._updated(listed), at
+            self._membership, self._read_at = self._updated_membership(listed), at
         elif not before.reported:
-            self._due = at + UNREADABLE_EVERY_S
+            self._next_read_at = at + UNREADABLE_EVERY_S
         self._report(MembersRead(self._membership if self._membership != before else None, at, uncertainty_s))
 
-    def _updated(self, listed: MemberList) -> Membership:
+    def _updated_membership(self, listed: MemberList) -> Membership:
         assert self._system is not None
         before, rejoin = self._membership, self._system.members_rejoin
         before = replace(before, proxies=tuple(url for url in before.endpoints if url in self._proxies))

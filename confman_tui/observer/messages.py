@@ -54,7 +54,7 @@ class StopProbe(msgspec.Struct, frozen=True, tag=True):
     """Send no further probe writes; `ProbeStopped` follows when those in flight have ended."""
 
 
-class BookWrites(msgspec.Struct, frozen=True, tag=True):
+class SetWriteLogging(msgspec.Struct, frozen=True, tag=True):
     """Set whether probe writes get unique keys and go into the write log (``booking``), as they do during a run."""
 
     booking: bool
@@ -62,7 +62,7 @@ class BookWrites(msgspec.Struct, frozen=True, tag=True):
     """Seconds between probe writes during a run that reports no writes of its own, unless ``--probe`` is set."""
 
 
-class BeAlert(msgspec.Struct, frozen=True, tag=True):
+class PollFaster(msgspec.Struct, frozen=True, tag=True):
     """Switch to fast polling, because of a current or expected problem."""
 
     reason: str
@@ -79,14 +79,14 @@ class StopRegisters(msgspec.Struct, frozen=True, tag=True):
     """Stop the register workload; `RegistersStopped` follows when the operations in flight have ended."""
 
 
-class WatchReturn(msgspec.Struct, frozen=True, tag=True):
+class TrackRecovery(msgspec.Struct, frozen=True, tag=True):
     """Poll fast for a node that was just restored and, if the probe may write, check when its reads catch up."""
 
     node: str
     run_id: str
 
 
-class ReturnEnded(msgspec.Struct, frozen=True, tag=True):
+class EndRecoveryTracking(msgspec.Struct, frozen=True, tag=True):
     """End `TrackRecovery` for a node whose recovery has been measured."""
 
     node: str
@@ -99,12 +99,12 @@ class ScrapeAll(msgspec.Struct, frozen=True, tag=True):
 ToObserver = (
     StartProbe
     | StopProbe
-    | BookWrites
-    | BeAlert
+    | SetWriteLogging
+    | PollFaster
     | StartRegisters
     | StopRegisters
-    | WatchReturn
-    | ReturnEnded
+    | TrackRecovery
+    | EndRecoveryTracking
     | ScrapeAll
 )
 
@@ -112,7 +112,7 @@ ToObserver = (
 # -- to the program
 
 
-class Polling(msgspec.Struct, frozen=True, tag=True):
+class PollingStarted(msgspec.Struct, frozen=True, tag=True):
     """The observer has started to poll."""
 
 
@@ -173,7 +173,7 @@ class ObserverCrashed(msgspec.Struct, frozen=True, tag=True):
 
 
 ToProgram = (
-    Polling
+    PollingStarted
     | NodePolled
     | MembersRead
     | NodeScraped

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ssl
 from collections.abc import Callable, Mapping, Sequence
 
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core.clock import Clock
 from confman_tui.history.operation import Operation
 from confman_tui.history.register import RegisterPace
@@ -13,12 +13,12 @@ from confman_tui.observer.messages import ObserverOptions, OperationEnded
 from confman_tui.observer.reports import Outbox
 from confman_tui.workloads.registers import TIMEOUT_S, RegisterWorkload
 
-RETURN_WRITES_PER_S = 10.0
+RECOVERY_WRITES_PER_S = 10.0
 """The write rate of the register that shows whether a recovering node has caught up."""
-_OF_RUN = ""
+_RUN_WORKLOAD = ""
 
 
-class ReportedRegisters:
+class RegisterWorkloads:
     """Starts and stops register workloads: the run's, which reads from all nodes, and one for each recovering node."""
 
     def __init__(
@@ -37,41 +37,41 @@ class ReportedRegisters:
         self._outbox = outbox
         self._clock = clock
         self._tls = tls
-        self._others = others
-        self._running: dict[str, tuple[RegisterWorkload, ConfmanClient]] = {}
+        self._node_aliases = others
+        self._running: dict[str, tuple[RegisterWorkload, ClusterClient]] = {}
         """Workloads by recovering node; the run's is under `_RUN_WORKLOAD`."""
 
     async def start(self, run_id: str, nodes: Sequence[str], *, alert: bool) -> None:
-        await self._begin(_OF_RUN, nodes, run_id, self._options.registers)
-        self.set_alert(alert)
+        await self._start_workload(_RUN_WORKLOAD, nodes, run_id, self._options.registers)
+        self.set_fast_polling(alert)
 
-    def set_alert(self, alert: bool) -> None:
-        if _OF_RUN in self._running:
-            self._running[_OF_RUN][0].set_alert(alert)
+    def set_fast_polling(self, alert: bool) -> None:
+        if _RUN_WORKLOAD in self._running:
+            self._running[_RUN_WORKLOAD][0].set_fast(alert)
 
-    async def watch_return(self, node: str, run_id: str) -> None:
+    async def track_recovery(self, node: str, run_id: str) -> None:
         """Read from a recovering node as often as it is polled."""
-        pace = RegisterPace(1, 1 / self._options.pace.polls_every(alert=True), RETURN_WRITES_PER_S, alert_times=1.0)
-        await self._begin(node, (node,), run_id, pace)
+        pace = RegisterPace(1, 1 / self._options.pace.polls_every(fast=True), RECOVERY_WRITES_PER_S, alert_times=1.0)
+        await self._start_workload(node, (node,), run_id, pace)
 
-    async def stop(self, name: str = _OF_RUN) -> None:
+    async def stop(self, name: str = _RUN_WORKLOAD) -> None:
         """Stop the run's registers or those of a recovering node, if they are running."""
         if name in self._running:
             workload, client = self._running.pop(name)
             await workload.stop()
             await client.aclose()
 
-    async def end_returns(self) -> None:
-        for node in self._running.keys() - {_OF_RUN}:
+    async def stop_recovery_tracking(self) -> None:
+        for node in self._running.keys() - {_RUN_WORKLOAD}:
             await self.stop(node)
 
     def _report(self, operation: Operation) -> None:
         self._outbox.put(OperationEnded(operation))
 
-    async def _begin(self, name: str, nodes: Sequence[str], run_id: str, pace: RegisterPace) -> None:
+    async def _start_workload(self, name: str, nodes: Sequence[str], run_id: str, pace: RegisterPace) -> None:
         await self.stop(name)
         options = self._options
-        client = ConfmanClient(
+        client = ClusterClient(
             options.api_key,
             concurrency=2 * len(nodes) + 2,
             nodes=options.nodes,
@@ -80,7 +80,7 @@ class ReportedRegisters:
             light=True,
             access=options.access,
         )
-        client.know_others(self._others)
+        client.set_aliases(self._node_aliases)
         workload = RegisterWorkload(
             client, nodes, self._writers_nodes, self._report, run_id=run_id, pace=pace, clock=self._clock
         )

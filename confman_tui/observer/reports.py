@@ -19,12 +19,12 @@ from confman_tui.observer.messages import (
 
 REPORT_WITHIN_S = 0.04
 """How long a message that shows no change may wait for others."""
-CALM_REPORT_WITHIN_S = 0.5
+QUIET_REPORT_WITHIN_S = 0.5
 """The same delay while polling is slow during a run without probe writes."""
-ACKNOWLEDGED_LATELY_S = 0.2
+MAX_ACKNOWLEDGEMENT_AGE_S = 0.2
 """The load's acknowledgements are recorded twenty times a second; if the last one is older than this, none are
 coming."""
-LATELY = 10
+RECENT_WRITES = 10
 """The stall threshold follows the latency of this many recent acknowledged probe writes."""
 
 
@@ -33,7 +33,7 @@ class Outbox:
 
     def __init__(self, send: Callable[..., None]) -> None:
         self._send = send
-        self.within_s = REPORT_WITHIN_S
+        self.max_delay_s = REPORT_WITHIN_S
         self._waiting: list[ToProgram] = []
         self._timer: asyncio.TimerHandle | None = None
 
@@ -43,7 +43,7 @@ class Outbox:
         if at_once:
             self.flush()
         elif self._timer is None:
-            self._timer = asyncio.get_running_loop().call_later(self.within_s, self.flush)
+            self._timer = asyncio.get_running_loop().call_later(self.max_delay_s, self.flush)
 
     def flush(self) -> None:
         if self._timer is not None:
@@ -54,56 +54,58 @@ class Outbox:
             self._send(*waiting)
 
 
-class ReportedWrites:
+class ProbeWriteReporter:
     """The probe's `OperationSink`: reports its writes to the program, and notices failed or stalled writes."""
 
-    def __init__(self, outbox: Outbox, load: SharedWriteTimes, clock: Clock, on_sign: Callable[[str], None]) -> None:
+    def __init__(self, outbox: Outbox, load: SharedWriteTimes, clock: Clock, on_trouble: Callable[[str], None]) -> None:
         """``load`` has the times of the load's writes. ``on_trouble`` is called when a probe write fails or stalls."""
         self._outbox = outbox
-        self._load = load
+        self._load_write_times = load
         self._clock = clock
-        self._on_sign = on_sign
+        self._on_trouble = on_trouble
         self._started = 0.0
         self._acknowledged = 0.0
         """The start of the latest probe write that was acknowledged."""
-        self._well = False
-        self._took: deque[float] = deque(maxlen=LATELY)
-        self._flying: dict[float, asyncio.TimerHandle] = {}
+        self._last_succeeded = False
+        self._recent_latencies_s: deque[float] = deque(maxlen=RECENT_WRITES)
+        self._stall_timers: dict[float, asyncio.TimerHandle] = {}
 
     @property
-    def late_s(self) -> float:
-        return late_write_s(max(self._took, default=None))
+    def stall_threshold_s(self) -> float:
+        return late_write_s(max(self._recent_latencies_s, default=None))
 
     def last_started(self) -> float | None:
-        return max(self._started, self._load.started) or None
+        return max(self._started, self._load_write_times.started) or None
 
-    def last_useful(self) -> float | None:
+    def last_effective_start(self) -> float | None:
         """Return `last_started`, but ignore the load's writes while none is being acknowledged.
 
         Otherwise users that keep trying a dead leader would keep the probe from finding the new leader.
         """
-        flows = self._clock() - self._load.acknowledged < ACKNOWLEDGED_LATELY_S
-        return max(self._started, self._load.started if flows else 0.0) or None
+        load_succeeds = self._clock() - self._load_write_times.acknowledged < MAX_ACKNOWLEDGEMENT_AGE_S
+        return max(self._started, self._load_write_times.started if load_succeeds else 0.0) or None
 
     def last_acknowledged_start(self) -> float:
         """Return the start of the latest acknowledged write of the probe or the load, or 0."""
-        return max(self._acknowledged, self._load.acknowledged_start)
+        return max(self._acknowledged, self._load_write_times.acknowledged_start)
 
     def started(self, at: float) -> None:
         self._started = at
         self._outbox.put(ProbeWriteStarted(at))
-        self._flying[at] = asyncio.get_running_loop().call_later(self.late_s, self._on_sign, "a probe write is stalled")
+        self._stall_timers[at] = asyncio.get_running_loop().call_later(
+            self.stall_threshold_s, self._on_trouble, "a probe write is stalled"
+        )
 
     def ended(self, write: Operation) -> None:
-        late = self._flying.pop(write.start, None)
+        late = self._stall_timers.pop(write.start, None)
         if late is not None:
             late.cancel()
-        well = write.outcome is WriteOutcome.ACKNOWLEDGED
-        if well:
+        succeeded = write.outcome is WriteOutcome.ACKNOWLEDGED
+        if succeeded:
             self._acknowledged = max(self._acknowledged, write.start)
-            self._took.append(write.end - write.start)
+            self._recent_latencies_s.append(write.end - write.start)
         elif write.outcome is not WriteOutcome.NOT_SENT:
-            self._on_sign("a probe write failed")
+            self._on_trouble("a probe write failed")
         # an outcome like the last one is no news and can wait
-        self._outbox.put(OperationEnded(write), at_once=well != self._well)
-        self._well = well
+        self._outbox.put(OperationEnded(write), at_once=succeeded != self._last_succeeded)
+        self._last_succeeded = succeeded

@@ -12,7 +12,7 @@ from typing import Final
 
 import httpx
 
-from confman_tui.clients.bounds import METRICS_BYTES
+from confman_tui.clients.bounds import MAX_METRICS_BYTES
 from confman_tui.clients.exchange import compression_of
 from confman_tui.clients.http_failures import classify
 from confman_tui.clients.light_transport import LightTransport
@@ -22,13 +22,13 @@ from confman_tui.clients.metrics.health import HealthReader
 from confman_tui.clients.metrics.totals import NodeTotals
 from confman_tui.clients.tls import plain_context
 from confman_tui.core.clock import Clock
-from confman_tui.settings.values import size_words
+from confman_tui.settings.values import format_size
 from confman_tui.systems.interface import Metrics
 
-CALM_S: Final = 5.0
+SLOW_INTERVAL_S: Final = 5.0
 """The time between two scrapes of a node while polling is slow."""
-ALERT_S: Final = 1.0
-WITHOUT_METRICS_S: Final = 60.0
+FAST_INTERVAL_S: Final = 1.0
+NO_METRICS_INTERVAL_S: Final = 60.0
 """A node without metrics is scraped again after this long: it may have been replaced by a newer version."""
 TIMEOUT_S: Final = 1.0
 
@@ -55,24 +55,24 @@ class _NodeScraper:
         self.busy = False
         self._clock = clock
         self._transport = LightTransport(tls)
-        self._asked = float("-inf")
+        self._last_scrape_at = float("-inf")
         self.has_metrics = True
-        self._before: tuple[float, NodeTotals] | None = None
+        self._previous_totals: tuple[float, NodeTotals] | None = None
         """The time of the last successful scrape, and its totals."""
 
-    def due(self, alert: bool) -> float:
-        every = ALERT_S if alert else CALM_S
-        return self._asked + (every if self.has_metrics else WITHOUT_METRICS_S)
+    def next_scrape_at(self, polling_fast: bool) -> float:
+        every = FAST_INTERVAL_S if polling_fast else SLOW_INTERVAL_S
+        return self._last_scrape_at + (every if self.has_metrics else NO_METRICS_INTERVAL_S)
 
     async def scrape(self) -> NodeScrape:
-        began = self._asked = self._clock()
+        began = self._last_scrape_at = self._clock()
         try:
             async with asyncio.timeout(TIMEOUT_S):
-                body = await self._ask()
+                body = await self._fetch_metrics()
             ended = self._clock()
             totals = parse(body, self._metrics.series)
         except (ExpositionError, _NoMetricsError) as error:
-            self.has_metrics, self._before = False, None
+            self.has_metrics, self._previous_totals = False, None
             hint = error.hint if isinstance(error, _NoMetricsError) else ""
             return NodeScrape(self.node, self._clock(), str(error), hint=hint)
         except TimeoutError:
@@ -81,11 +81,11 @@ class _NodeScraper:
             # The error becomes the scrape's result: a defect here must not end the observer.
             return NodeScrape(self.node, self._clock(), classify(error)[1])
         self.has_metrics = True
-        before, self._before = self._before, (began, totals)
+        before, self._previous_totals = self._previous_totals, (began, totals)
         activity = totals.since(before[1], before[0], ended) if before else None
         return NodeScrape(self.node, ended, activity=activity, health=self._health.read(body, totals.flushes, ended))
 
-    async def _ask(self) -> bytes:
+    async def _fetch_metrics(self) -> bytes:
         """Return the response's body. Raises _NoMetricsError, TimeoutError or httpx.HTTPError."""
         if not self._metrics.path:
             raise _NoMetricsError("has no metrics that this program reads", "")
@@ -94,15 +94,15 @@ class _NodeScraper:
         response = await self._transport.handle_async_request(request)
         if response.status_code in (401, 403) and self._identity.keys() - self._headers.keys():
             self._headers = {**self._identity, **self._headers}
-            return await self._ask()
+            return await self._fetch_metrics()
         if response.status_code != 200:
             hint = self._metrics.health.hints.get(response.status_code, "")
             raise _NoMetricsError(f"answers {response.status_code} at {self._metrics.path}", hint)
         if compression := compression_of(response.headers):
             raise _NoMetricsError(f"sent an unrequested compressed response ({compression})")
         body = b"".join(response.iter_raw())
-        if len(body) > METRICS_BYTES:
-            raise _NoMetricsError(f"answers with more than {size_words(METRICS_BYTES)} at {self._metrics.path}")
+        if len(body) > MAX_METRICS_BYTES:
+            raise _NoMetricsError(f"answers with more than {format_size(MAX_METRICS_BYTES)} at {self._metrics.path}")
         return body
 
 
@@ -129,20 +129,24 @@ class Scraper:
         self.add(nodes)
         self._report = report
         self._clock = clock
-        self._next: asyncio.TimerHandle | None = None
+        self._next_scrape_timer: asyncio.TimerHandle | None = None
         self._tasks: set[asyncio.Task[None]] = set()
 
     def add(self, nodes: Iterable[str]) -> None:
         self._nodes |= {node: self._scraper_for(node) for node in nodes if node not in self._nodes}
 
-    def polled(self, node: str, poll_s: float, alert: bool) -> None:
+    def on_poll(self, node: str, poll_s: float, polling_fast: bool) -> None:
         """Schedule a due scrape of a node that has just responded, halfway to its next poll, unless another is
         scheduled."""
         scraper = self._nodes[node]
         # The next opportunity may be as late as this one is early.
-        if self._next is None and not scraper.busy and self._clock() + poll_s >= scraper.due(alert):
+        if (
+            self._next_scrape_timer is None
+            and not scraper.busy
+            and self._clock() + poll_s >= scraper.next_scrape_at(polling_fast)
+        ):
             scraper.busy = True
-            self._next = asyncio.get_running_loop().call_later(poll_s / 2, self._begin, scraper)
+            self._next_scrape_timer = asyncio.get_running_loop().call_later(poll_s / 2, self._on_timer, scraper)
 
     def scrape_all(self, nodes: Iterable[str]) -> None:
         for scraper in (self._nodes[node] for node in nodes):
@@ -150,8 +154,8 @@ class Scraper:
                 scraper.busy = True
                 self._start(scraper)
 
-    def _begin(self, scraper: _NodeScraper) -> None:
-        self._next = None
+    def _on_timer(self, scraper: _NodeScraper) -> None:
+        self._next_scrape_timer = None
         self._start(scraper)
 
     def _start(self, scraper: _NodeScraper) -> None:
@@ -167,8 +171,8 @@ class Scraper:
 
     async def stop(self) -> None:
         """Cancel all scrapes; nothing is reported afterwards."""
-        if self._next is not None:
-            self._next.cancel()
+        if self._next_scrape_timer is not None:
+            self._next_scrape_timer.cancel()
         for task in self._tasks:
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)

@@ -11,7 +11,7 @@ from confman_tui.history.operation import Operation
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.systems.interface import Access
 
-MODULE = "confman_tui.observer.stream_process"
+STREAM_PROCESS_MODULE = "confman_tui.observer.stream_process"
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,12 +10,12 @@ import os
 import time
 from functools import partial
 
-from confman_tui.checks.leases import Ending, LeaseAudit
+from confman_tui.checks.leases import LeaseAudit, LeaseLoss
 from confman_tui.checks.watches import WatchTimes
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.tls import context_for
 from confman_tui.core import event_loop
-from confman_tui.core.child_process.inside import STDIN, end_with_program, keep_output_for_messages
+from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
@@ -26,51 +26,53 @@ from confman_tui.workloads.streams.calls import CONNECTIONS, Caller
 from confman_tui.workloads.streams.leases import LeaseHolders
 from confman_tui.workloads.streams.watchers import WRITERS, Watchers
 
-_REPORT_S = 0.25
-_STUCK_S = 20.0
+_REPORT_EVERY_S = 0.25
+_START_STALL_TIMEOUT_S = 20.0
 """The start fails after this long without a new watch or lease: longer than an election of Consul."""
 
 
-class _Streams:
+class _StreamRunner:
     def __init__(self, options: StreamOptions, sink: int) -> None:
         self._options, self._sink = options, sink
         self._clock: Clock = lambda: options.clock_offset + time.monotonic()
         tls = context_for(options.members, options.tls)
         client = partial(
-            ConfmanClient, options.api_key, nodes=options.members, tls=tls, light=True, access=options.access
+            ClusterClient, options.api_key, nodes=options.members, tls=tls, light=True, access=options.access
         )
         self._caller = Caller(client(concurrency=CONNECTIONS + WRITERS + 1), options.members, self._record, self._clock)
-        self._parts: list[Watchers | LeaseHolders] = []
+        self._workloads: list[Watchers | LeaseHolders] = []
         if options.watchers:
             # etcd reports an expired token inside the stream, so its watches use the token that the writes renew
             shared = self._caller.system.every_event
             watching = self._caller.client if shared else client(concurrency=options.watchers, timeout_s=60.0)
             key = f"{options.namespace}/{options.watched_key}"
-            self._parts.append(Watchers(self._caller, watching, key, options.watchers, options.access.consistency))
+            self._workloads.append(Watchers(self._caller, watching, key, options.watchers, options.access.consistency))
         if options.leases:
-            self._parts.append(LeaseHolders(self._caller, options.namespace, options.leases, options.ttl_s))
+            self._workloads.append(LeaseHolders(self._caller, options.namespace, options.leases, options.ttl_s))
         self._operations: list[Operation] = []
         self._times, self._audit = WatchTimes(), LeaseAudit()
         self._event_ms: dict[str, float] = {}
         self._renewal_ms: dict[str, float] = {}
-        self._sampled = self._progressed = self._clock()
+        self._last_sample_at = self._last_progress_at = self._clock()
         self._ready = False
         self._finish = asyncio.Event()
 
     async def run(self) -> None:
-        MessagePipe(asyncio.get_running_loop(), STDIN, None, UseMembers | Finish, self._obey, lambda: os._exit(0))
+        MessagePipe(
+            asyncio.get_running_loop(), STDIN, None, UseMembers | Finish, self._handle_message, lambda: os._exit(0)
+        )
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(self._report_regularly())
-            for part in reversed(self._parts):
+            for part in reversed(self._workloads):
                 await part.start(tasks)
-            self._ready, self._sampled = True, self._clock()
+            self._ready, self._last_sample_at = True, self._clock()
             self._report()
             await self._finish.wait()
-            await asyncio.gather(*(part.finish() for part in self._parts))
+            await asyncio.gather(*(part.finish() for part in self._workloads))
             self._report(last=True)
             os._exit(0)  # closes the watches
 
-    def _obey(self, message: UseMembers | Finish) -> None:
+    def _handle_message(self, message: UseMembers | Finish) -> None:
         if isinstance(message, UseMembers):
             self._caller.members = message.members
         else:
@@ -79,48 +81,52 @@ class _Streams:
     def _record(self, operation: Operation) -> None:
         self._operations.append(operation)
         if operation.kind in (Kind.WATCH_EVENT, Kind.LEASE_GRANT):
-            self._progressed = operation.end
+            self._last_progress_at = operation.end
         if operation.kind in WATCH_KINDS:
-            latency, worst = self._times.take(operation), self._event_ms
+            latency, worst = self._times.add(operation), self._event_ms
         else:
-            self._audit.take(operation)
+            self._audit.add(operation)
             renewed = operation.kind is Kind.LEASE_RENEW and operation.revision
             latency, worst = operation.end - operation.start if renewed else None, self._renewal_ms
         if latency is not None:
             worst[operation.node] = max(worst.get(operation.node, 0.0), round(latency * 1000, 2))
 
     async def _report_regularly(self) -> None:
-        while self._ready or not (self._caller.refused or self._clock() - self._progressed > _STUCK_S):
+        while self._ready or not (
+            self._caller.refused or self._clock() - self._last_progress_at > _START_STALL_TIMEOUT_S
+        ):
             self._report()
-            await asyncio.sleep(_REPORT_S)
-        raise ClusterError(self._caller.error or f"no event came within {_STUCK_S:g} s")
+            await asyncio.sleep(_REPORT_EVERY_S)
+        raise ClusterError(self._caller.error or f"no event came within {_START_STALL_TIMEOUT_S:g} s")
 
     def _report(self, *, last: bool = False) -> None:
-        due = last or (self._ready and not self._finish.is_set() and self._clock() - self._sampled > 1 - _REPORT_S / 2)
+        due = last or (
+            self._ready and not self._finish.is_set() and self._clock() - self._last_sample_at > 1 - _REPORT_EVERY_S / 2
+        )
         operations, self._operations = self._operations, []
         send(self._sink, StreamReport(operations, self._sample(last) if due else None, self._ready))
 
     def _sample(self, last: bool) -> StreamSample:
         now, options, lost = self._clock(), self._options, self._audit.lost
         sample = StreamSample(
-            self._sampled,
+            self._last_sample_at,
             now,
             self._event_ms,
             round(self._times.longest_silence_s(0.0 if last else now), 3) if options.watchers else None,
             self._renewal_ms,
             self._audit.alive(now) if options.leases else None,
-            expired=sum(len(leases) for ending, leases in lost.items() if ending is not Ending.REVOKED),
-            revoked=len(lost[Ending.REVOKED]),
+            expired=sum(len(leases) for ending, leases in lost.items() if ending is not LeaseLoss.REVOKED),
+            revoked=len(lost[LeaseLoss.REVOKED]),
         )
-        self._sampled, self._event_ms, self._renewal_ms = now, {}, {}
+        self._last_sample_at, self._event_ms, self._renewal_ms = now, {}, {}
         return sample
 
 
 def main() -> None:
     end_with_program()
-    sink = keep_output_for_messages()
+    sink = reserve_stdout_for_messages()
     try:
-        event_loop.run(_Streams(receive(STDIN, StreamOptions), sink).run())
+        event_loop.run(_StreamRunner(receive(STDIN, StreamOptions), sink).run())
     except* Exception as group:
         error = group.exceptions[0]
         send(sink, StreamReport([], error=str(error) if isinstance(error, ClusterError) else repr(error)))

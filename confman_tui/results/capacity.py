@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from math import inf
 
-BACK_OFF = 0.8
+ELECTION_BACK_OFF = 0.8
 """After an election, only rates up to this share of the one that caused it are tried or counted."""
 
 
@@ -50,19 +50,21 @@ class Capacity:
     unmet: tuple[str, ...] = ()
     """The failed thresholds on the capacity itself, in words."""
 
-    def votes(self, rate: int) -> tuple[int, int]:
+    def passed_and_failed(self, rate: int) -> tuple[int, int]:
         outcomes = [one.outcome for one in self.trials if one.rate == rate and one.outcome is not TrialOutcome.VOID]
         passed = outcomes.count(TrialOutcome.SUSTAINED)
         return passed, len(outcomes) - passed
 
-    def margin(self, rate: int) -> int:
-        passed, failed = self.votes(rate)
+    def pass_margin(self, rate: int) -> int:
+        passed, failed = self.passed_and_failed(rate)
         return passed - failed
 
     @property
     def safe_rate(self) -> float:
         """The highest rate allowed after the elections that trials have caused."""
-        return BACK_OFF * min((one.rate for one in self.trials if one.outcome is TrialOutcome.ELECTION), default=inf)
+        return ELECTION_BACK_OFF * min(
+            (one.rate for one in self.trials if one.outcome is TrialOutcome.ELECTION), default=inf
+        )
 
     @property
     def failing(self) -> Trial | None:
@@ -72,7 +74,7 @@ class Capacity:
         failed = [
             one
             for one in self.trials
-            if one.outcome is TrialOutcome.ELECTION or (one.outcome in order and self.margin(one.rate) < 0)
+            if one.outcome is TrialOutcome.ELECTION or (one.outcome in order and self.pass_margin(one.rate) < 0)
         ]
         return min(failed, key=lambda one: (one.rate, order.index(one.outcome)), default=None)
 
@@ -81,12 +83,12 @@ class Capacity:
         """The highest rate below `failing` that mostly passed."""
         failing = self.failing
         below = (one.rate for one in self.trials if failing is None or one.rate < failing.rate)
-        return max((rate for rate in below if rate <= self.safe_rate and self.margin(rate) > 0), default=None)
+        return max((rate for rate in below if rate <= self.safe_rate and self.pass_margin(rate) > 0), default=None)
 
     @property
     def confirmed(self) -> bool:
         """Whether `rps` passed twice."""
-        return (rps := self.rps) is not None and self.votes(rps)[0] >= 2
+        return (rps := self.rps) is not None and self.passed_and_failed(rps)[0] >= 2
 
     @property
     def generator_bound(self) -> bool:
@@ -94,7 +96,7 @@ class Capacity:
         return (failing := self.failing) is not None and failing.outcome is TrialOutcome.GENERATOR
 
     @property
-    def at_least(self) -> bool:
+    def is_lower_bound(self) -> bool:
         return self.rps is not None and (self.failing is None or self.generator_bound or bool(self.cut_short))
 
     @property
@@ -107,7 +109,7 @@ class Capacity:
     def short_sentence(self) -> str:
         if (rps := self.rps) is None:
             return f"no rate was sustained at {self.objective}"
-        return f"sustains {'at least ' * self.at_least}{rps:,} {self.unit} at {self.objective}"
+        return f"sustains {'at least ' * self.is_lower_bound}{rps:,} {self.unit} at {self.objective}"
 
     @property
     def sentence(self) -> str:

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding
 from confman_tui.cluster.states import ClusterView, Fact
-from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.node_return import NodeRecovery
 from confman_tui.history.stream_records import StreamSample
 
 
@@ -85,7 +85,7 @@ class ElectionMeasured:
 class ReturnMeasured:
     """A failed node has caught up, or waiting for it has ended. Emitted again when the recovery's cost is known."""
 
-    returned: NodeReturn
+    returned: NodeRecovery
 
 
 @dataclass(frozen=True, slots=True)

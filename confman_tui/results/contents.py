@@ -11,20 +11,20 @@ from typing import Any
 
 from confman_tui.results.files.locust_stats import SUFFIX, read_stats
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
-from confman_tui.results.files.series_files import ENDINGS, read_series, series_document
+from confman_tui.results.files.series_files import SERIES_SUFFIXES, read_series, series_document
 from confman_tui.results.files.summary import json_document, read_summary
 from confman_tui.results.formatting import one_line
-from confman_tui.results.model import ScenarioResult, Series
+from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.series_table import series_table
 from confman_tui.settings import scenarios
-from confman_tui.settings.tiers import TIERS, tier_and_rest
+from confman_tui.settings.tiers import TIERS, split_tier_prefix
 
 _SUMMARY = "_summary.json"
 
 
 @dataclass(frozen=True, slots=True)
-class Loaded:
+class FolderResults:
     """The results that a folder holds."""
 
     results: tuple[ScenarioResult, ...]
@@ -33,10 +33,10 @@ class Loaded:
     """Nodes, leader and term of the newest summary; empty when there is none."""
     problems: tuple[str, ...]
     """A sentence for each file that could not be read."""
-    series: tuple[Series, ...]
+    series: tuple[RunSeries, ...]
 
 
-def load(directory: Path) -> Loaded:
+def load(directory: Path) -> FolderResults:
     """Read the folder's summaries, or else Locust's statistics, skipping damaged files. Raises ResultsError."""
     try:
         files = [entry.name for entry in directory.iterdir() if entry.is_file()]
@@ -50,11 +50,11 @@ def load(directory: Path) -> Loaded:
     names = sorted(name for name in files if not name.startswith("."))
     problems: list[str] = []
     results: dict[tuple[str, str], ScenarioResult] = {}
-    series: list[Series] = []
+    series: list[RunSeries] = []
     newest, cluster = float("-inf"), {}
     for name in names:
         if name.endswith(_SUMMARY):
-            with _left_out(problems):
+            with _collecting_errors(problems):
                 result, document = read_summary(directory / name)
                 results[result.tier, result.name] = result
                 if result.outcome.ended > newest and isinstance(document.get("cluster"), dict):
@@ -62,18 +62,18 @@ def load(directory: Path) -> Loaded:
     for name in names:
         which = _tier_and_scenario(name)
         if which is not None and which not in results:
-            with _left_out(problems):
+            with _collecting_errors(problems):
                 results[which] = read_stats(directory / name, *which)
     for name in names:
-        if name.endswith(ENDINGS):
-            with _left_out(problems):
+        if name.endswith(SERIES_SUFFIXES):
+            with _collecting_errors(problems):
                 series.append(read_series(directory / name))
-    ordered = sorted(results.values(), key=_place)
-    return Loaded(tuple(ordered), cluster, tuple(problems), tuple(series))
+    ordered = sorted(results.values(), key=_sort_key)
+    return FolderResults(tuple(ordered), cluster, tuple(problems), tuple(series))
 
 
 @contextmanager
-def _left_out(problems: list[str]) -> Iterator[None]:
+def _collecting_errors(problems: list[str]) -> Iterator[None]:
     try:
         yield
     except ResultsError as error:
@@ -82,18 +82,18 @@ def _left_out(problems: list[str]) -> Iterator[None]:
 
 def _tier_and_scenario(name: str) -> tuple[str, str] | None:
     """Parse a name such as ``small-write-1u_stats.csv``; None for other files."""
-    found = tier_and_rest(name.removesuffix(SUFFIX))
+    found = split_tier_prefix(name.removesuffix(SUFFIX))
     return found if name.endswith(SUFFIX) and found is not None and found[1] else None
 
 
-def _place(result: ScenarioResult) -> tuple[int, str, int, str]:
+def _sort_key(result: ScenarioResult) -> tuple[int, str, int, str]:
     tiers = tuple(TIERS)
     tier = tiers.index(result.tier) if result.tier in tiers else len(tiers)
     known = scenarios.names()
     return (
         tier,
         result.tier,
-        known.index(result.of_scenario) if result.of_scenario in known else len(known),
+        known.index(result.catalogue_name) if result.catalogue_name in known else len(known),
         result.name,
     )
 

@@ -15,7 +15,7 @@ def cause_counts(elections: Iterable[Election]) -> Mapping[ElectionCause, int] |
     return {cause: causes.count(cause) for cause in ElectionCause}
 
 
-def cause_count_words(elections: Iterable[Election]) -> str:
+def cause_counts_text(elections: Iterable[Election]) -> str:
     """Return a text such as ``1 injected, 2 spurious``; empty without elections or known causes."""
     counts = cause_counts(elections) or {}
-    return ", ".join(f"{count} {cause.words}" for cause, count in counts.items() if count)
+    return ", ".join(f"{count} {cause.text}" for cause, count in counts.items() if count)

@@ -15,40 +15,40 @@ from confman_tui.checks.downtime import downtime_finding
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import reads_finding
 from confman_tui.checks.reads.judgement import ReadsVerdict
-from confman_tui.core.errors import EXIT_UNEXPLAINED_READ
+from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
 from confman_tui.history.finding import Finding, worst_of_each
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
-from confman_tui.results.statistics.repeats import added_reads, added_verdicts
+from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
 
-Ended = ScenarioResult | DrillEnded | Series
+AnyResult = ScenarioResult | DrillEnded | RunSeries
 
 
-def findings_of(*ended: Ended) -> tuple[Finding, ...]:
+def findings_of(*ended: AnyResult) -> tuple[Finding, ...]:
     """Return one finding per check over all the results, never better than that of any single result."""
     runs = [run for one in ended for run in _runs(one)]
     stored = {one.check: one for one in worst_of_each(one for run in runs for one in run.findings)}
-    derived = worst_of_each(one for some in (*([run] for run in runs), runs) for one in _derived(some))
+    derived = worst_of_each(one for some in (*([run] for run in runs), runs) for one in _derive_findings(some))
     return (*(replace(one, evidence=stored.pop(one.check, one).evidence) for one in derived), *stored.values())
 
 
-def unexplained_reads(*ended: Ended) -> ReadsVerdict | None:
+def unexplained_reads(*ended: AnyResult) -> ReadsVerdict | None:
     """Return the reads of the first of these runs that was not linearizable."""
     verdicts = (run.reads_verdict for one in ended for run in _runs(one))
     return next((verdict for verdict in verdicts if verdict is not None and verdict.unexplained), None)
 
 
-def _runs(ended: Ended) -> Sequence[ScenarioResult | DrillEnded]:
-    return [run for point in ended.points for run in point.results] if isinstance(ended, Series) else [ended]
+def _runs(ended: AnyResult) -> Sequence[ScenarioResult | DrillEnded]:
+    return [run for point in ended.points for run in point.results] if isinstance(ended, RunSeries) else [ended]
 
 
-def _derived(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Finding]:
-    if (verification := added_verdicts(run.verification for run in runs)) is not None:
+def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Finding]:
+    if (verification := merge_verifications(run.verification for run in runs)) is not None:
         yield durability_finding(verification)
-    if (reads := added_reads(run.reads_verdict for run in runs)) is not None:
-        yield reads_finding(reads, strict=any(map(_strict, runs)))
+    if (reads := merge_reads_verdicts(run.reads_verdict for run in runs)) is not None:
+        yield reads_finding(reads, strict=any(map(_has_strict_reads, runs)))
     scenarios = [run for run in runs if isinstance(run, ScenarioResult)]
-    if any(run.outages or (run.watch and _wrote(run)) for run in scenarios):
+    if any(run.outages or (run.watch and _has_recorded_writes(run)) for run in scenarios):
         yield downtime_finding([outage.seconds for run in scenarios for outage in run.outages])
     for drill in (run for run in runs if isinstance(run, DrillEnded)):
         # with --max-unavailable, the drill has a finding of its own
@@ -58,12 +58,12 @@ def _derived(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Finding]:
         yield stall_finding(max(stalls))
 
 
-def _wrote(run: ScenarioResult) -> bool:
+def _has_recorded_writes(run: ScenarioResult) -> bool:
     """Return whether recorded writes would have shown downtime. Beside a locustfile, only the probe's are recorded."""
     return bool(run.watch and run.watch.probe_writes) if run.outcome.named else run.outcome.writes_ok > 0
 
 
-def _strict(run: ScenarioResult | DrillEnded) -> bool:
+def _has_strict_reads(run: ScenarioResult | DrillEnded) -> bool:
     if isinstance(run, DrillEnded):
-        return any(reason.code == EXIT_UNEXPLAINED_READ for reason in run.reasons)
+        return any(reason.code == EXIT_NOT_LINEARIZABLE for reason in run.reasons)
     return run.strict_reads

@@ -33,10 +33,10 @@ def rounded(value: float | None, digits: int = 6) -> float | None:
 
 def milliseconds(us: float | None) -> str:
     """Format microseconds as milliseconds with about three digits; ``-`` for None."""
-    return "-" if us is None else sensible(us / 1000)
+    return "-" if us is None else three_digits(us / 1000)
 
 
-def sensible(value: float | None) -> str:
+def three_digits(value: float | None) -> str:
     """Format a number as 0.51, 3.21, 38.2 or 1,630; ``-`` for None."""
     if value is None or not math.isfinite(value):
         return "-"
@@ -87,7 +87,7 @@ def rate(per_second: float | None) -> str:
     return f"{per_second:.1f}" if per_second < 999.95 else f"{per_second:,.0f}"
 
 
-def asked(per_second: float) -> str:
+def format_target_rate(per_second: float) -> str:
     text = (
         f"{per_second:,.0f}" if per_second >= 1000 else f"{per_second:.1f}" if per_second >= 10 else f"{per_second:.2f}"
     )

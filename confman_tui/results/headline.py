@@ -15,14 +15,14 @@ from confman_tui.core.errors import EXIT_OK, ExitReason
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.findings import findings_of, unexplained_reads
 from confman_tui.results.formatting import milliseconds, rate, seconds
-from confman_tui.results.headline_metric import HeadlineMetric, Topic
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series
+from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import drill_metrics
-from confman_tui.results.statistics.repeats import added_verdicts, runs_of, typical
+from confman_tui.results.statistics.repeats import median_of, merge_verifications, runs_of
 from confman_tui.results.tables.model import Tone
 from confman_tui.results.tables.series_table import series_metrics
-from confman_tui.results.verdict import State, Verdict, in_order, label_of, verdict_of
-from confman_tui.settings.fault_kinds import DONE
+from confman_tui.results.verdict import State, Verdict, label_of, verdict_from_reasons, verdict_of
+from confman_tui.settings.fault_kinds import PAST_TENSE
 
 TONES: dict[State, Tone] = {
     State.PASSED: "good",
@@ -31,159 +31,161 @@ TONES: dict[State, Tone] = {
     State.NOT_JUDGED: "warn",
     State.OVER_LIMIT: "warn",
 }
-_TOPIC_OF_CHECK = {DOWNTIME: Topic.DOWNTIME, COUNTERS: Topic.LOST_WRITES}
-_PROMISED = {True: " (although the system promises it)", False: " (the system does not promise it)", None: ""}
+_TOPIC_OF_CHECK = {DOWNTIME: HeadlineTopic.DOWNTIME, COUNTERS: HeadlineTopic.LOST_WRITES}
+_GUARANTEE_REMARKS = {True: " (although the system promises it)", False: " (the system does not promise it)", None: ""}
 _COUNTS_OF_CHECK = {
     COUNTERS: {"swapped": "swaps", "conflicts": "conflicts"},
     "watches": {"events": "watch events"},
     "leases": {"renewals": "lease renewals"},
 }
-_BY = {"you": "by you", "drill": "by the drill", "schedule": "as scheduled"}
+_FAULT_SOURCE_TEXTS = {"you": "by you", "drill": "by the drill", "schedule": "as scheduled"}
 
 
-def headline(ended: ScenarioResult | DrillEnded | Series, name: str = "") -> str:
+def headline(ended: ScenarioResult | DrillEnded | RunSeries, name: str = "") -> str:
     """Return a line such as ``passed: 116.6 req/s, p99 3.4 ms, …``, prefixed with ``name`` if given."""
-    said = ", ".join(figures_of(ended))
-    return f"{f'{name} ' if name else ''}{opening(verdict_of(ended))}{': ' if said else ''}{said}"
+    said = ", ".join(headline_texts(ended))
+    return f"{f'{name} ' if name else ''}{verdict_prefix(verdict_of(ended))}{': ' if said else ''}{said}"
 
 
 def overall_headline(results: Sequence[ScenarioResult], others: Sequence[ExitReason] = ()) -> str:
     """Return one headline for several scenarios, no better than any of their verdicts or the reasons in ``others``."""
-    verdict, names, metrics = overall(results, others)
+    verdict, names, metrics = overall_verdict(results, others)
     if len(results) == 1 and verdict.exit_code in (*(one.code for one in verdict_of(results[0]).reasons), EXIT_OK):
         return headline(results[0])
     said = [f"{len(results)} scenario{'s' * (len(results) != 1)}", *(one.text for one in metrics)]
-    return f"{opening(verdict, names)}: {', '.join(said)}"
+    return f"{verdict_prefix(verdict, names)}: {', '.join(said)}"
 
 
-def overall(
+def overall_verdict(
     results: Sequence[ScenarioResult], others: Sequence[ExitReason] = ()
 ) -> tuple[Verdict, str, list[HeadlineMetric]]:
     """Return the verdict on all these scenarios, the names of those that decided a bad one, and their totals."""
     own = {one.name: verdict_of(one) for one in results}
     reasons = [reason for one in results for reason in verdict_of(one).reasons]
     codes = {reason.code for reason in reasons}
-    verdict = in_order([*reasons, *(reason for reason in others if reason.code not in codes)])
+    verdict = verdict_from_reasons([*reasons, *(reason for reason in others if reason.code not in codes)])
     names = ", ".join(name for name, one in own.items() if verdict.exit_code and one.why == verdict.why)
     runs, metrics = [run for one in results for run in runs_of(one)], []
     if failures := sum(run.failures for run in runs):
         metrics.append(_failures(failures, sum(run.requests for run in runs)))
     if held := sum(not election.stalled for one in results for election in one.elections):
-        metrics.append(HeadlineMetric(Topic.ELECTIONS, f"{held} election{'s' * (held != 1)}"))
+        metrics.append(HeadlineMetric(HeadlineTopic.ELECTIONS, f"{held} election{'s' * (held != 1)}"))
     return verdict, names, [*metrics, *_totals(list(results)), *_violations(verdict, *results)]
 
 
-def opening(verdict: Verdict, scenarios: str = "") -> str:
+def verdict_prefix(verdict: Verdict, scenarios: str = "") -> str:
     state = label_of(verdict.state.value)
     return f"{state} ({label_of(verdict.why)}{f' in {scenarios}' if scenarios else ''})" if verdict.why else state
 
 
-def figures_of(ended: ScenarioResult | DrillEnded | Series) -> Iterator[str]:
+def headline_texts(ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator[str]:
     return (metric.text for metric in headline_metrics(ended))
 
 
-def headline_metrics(ended: ScenarioResult | DrillEnded | Series) -> Iterator[HeadlineMetric]:
+def headline_metrics(ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator[HeadlineMetric]:
     """Yield the results that matter most, in the order in which they are shown."""
     match ended:
         case ScenarioResult():
-            yield HeadlineMetric(Topic.THROUGHPUT, f"{rate(typical(ended, 'rps') or ended.outcome.rps)} req/s")
-            if (p99 := typical(ended, "p99_us")) is not None:
-                yield HeadlineMetric(Topic.P99, f"p99 {milliseconds(p99)} ms")
-            yield from _own_operations(ended)
+            yield HeadlineMetric(
+                HeadlineTopic.THROUGHPUT, f"{rate(median_of(ended, 'rps') or ended.outcome.rps)} req/s"
+            )
+            if (p99 := median_of(ended, "p99_us")) is not None:
+                yield HeadlineMetric(HeadlineTopic.P99, f"p99 {milliseconds(p99)} ms")
+            yield from _workload_counts(ended)
             if len(ended.repeats) > 1:
-                yield HeadlineMetric(Topic.OTHER, f"medians of {len(ended.repeats)} runs")
+                yield HeadlineMetric(HeadlineTopic.OTHER, f"medians of {len(ended.repeats)} runs")
             if failures := sum(run.failures for run in runs_of(ended)):
                 requests = sum(run.requests for run in runs_of(ended))
                 yield _failures(failures, requests, " in all runs" * (len(ended.repeats) > 1))
-            yield from _unrest(ended)
+            yield from _elections_and_downtime(ended)
             yield from _stall([ended])
-            yield from _kept(ended.verification)
+            yield from _durability_metrics(ended.verification)
         case DrillEnded():
             yield from drill_metrics(ended.rounds)
             yield from [_stall_metric(ended.stall)] if ended.stall else []
             if ended.rolling or ended.failures:
                 yield _failures(ended.failures, ended.requests)
-            yield from _kept(ended.verification)
-        case Series():
+            yield from _durability_metrics(ended.verification)
+        case RunSeries():
             yield from series_metrics(ended)
             if ended.capacity is None:
                 yield from _totals([result for point in ended.points for result in point.results])
     yield from _violations(verdict_of(ended), ended)
 
 
-def _own_operations(result: ScenarioResult) -> Iterator[HeadlineMetric]:
+def _workload_counts(result: ScenarioResult) -> Iterator[HeadlineMetric]:
     """Yield the counts of swaps, watch events and lease renewals, which the request rate does not show."""
     for finding in result.findings:
         counts = [(finding.metrics.get(name), words) for name, words in _COUNTS_OF_CHECK.get(finding.check, {}).items()]
         if said := [f"{count:,} {words}" for count, words in counts if isinstance(count, int)]:
             scope = " in one run" * (len(result.repeats) > 1)
-            yield HeadlineMetric(Topic.THROUGHPUT, ", ".join(said) + scope, said[0])
+            yield HeadlineMetric(HeadlineTopic.THROUGHPUT, ", ".join(said) + scope, said[0])
 
 
 def _failures(failures: int, requests: int, scope: str = "") -> HeadlineMetric:
     text = f"{failures:,} of {requests:,} requests failed{scope}"
-    return HeadlineMetric(Topic.OTHER, text, f"{failures:,} failed{scope}")
+    return HeadlineMetric(HeadlineTopic.OTHER, text, f"{failures:,} failed{scope}")
 
 
 def _totals(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
     if outages := [outage.seconds for result in results for outage in result.outages]:
-        yield HeadlineMetric(Topic.DOWNTIME, f"write downtime max {seconds(max(outages))}")
+        yield HeadlineMetric(HeadlineTopic.DOWNTIME, f"write downtime max {seconds(max(outages))}")
     yield from _stall(results)
-    yield from _kept(added_verdicts(one.verification for one in results))
+    yield from _durability_metrics(merge_verifications(one.verification for one in results))
 
 
-def _unrest(result: ScenarioResult) -> Iterator[HeadlineMetric]:
+def _elections_and_downtime(result: ScenarioResult) -> Iterator[HeadlineMetric]:
     held = [one for one in result.elections if not one.stalled]
     if held:
         counts = Counter(map(_cause, held))
         causes = ", ".join(f"{count} " * (len(counts) > 1) + cause for cause, count in counts.items())
         elections = f"{len(held)} election{'s' * (len(held) != 1)}"
-        yield HeadlineMetric.with_detail(Topic.ELECTIONS, elections, f" ({causes})")
+        yield HeadlineMetric.with_detail(HeadlineTopic.ELECTIONS, elections, f" ({causes})")
     gaps = [one.seconds for one in result.outages]
     if gaps:
         among = f" (longest of {len(gaps)})" * (len(gaps) > 1)
-        yield HeadlineMetric.with_detail(Topic.DOWNTIME, f"{seconds(max(gaps))} write downtime", among)
+        yield HeadlineMetric.with_detail(HeadlineTopic.DOWNTIME, f"{seconds(max(gaps))} write downtime", among)
 
 
 def _cause(election: Election) -> str:
     fault, cause = election.fault, election.cause
     if fault is not None:
-        return f"{DONE[fault.kind]} {_BY.get(fault.by, f'by {fault.by}')}"
-    return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else cause.words
+        return f"{PAST_TENSE[fault.kind]} {_FAULT_SOURCE_TEXTS.get(fault.by, f'by {fault.by}')}"
+    return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else cause.text
 
 
-def _violations(verdict: Verdict, *ended: ScenarioResult | DrillEnded | Series) -> Iterator[HeadlineMetric]:
+def _violations(verdict: Verdict, *ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator[HeadlineMetric]:
     """Yield the violations that the verdict's first reason does not already name."""
     for finding in findings_of(*ended):
         first = finding.brief == verdict.why
         if finding.check == READS and (reads := unexplained_reads(*ended)) is not None:
             if reads.promised is not None or not first:
                 yield HeadlineMetric.with_detail(
-                    Topic.LINEARIZABILITY, "reads not linearizable", _PROMISED[reads.promised]
+                    HeadlineTopic.LINEARIZABILITY, "reads not linearizable", _GUARANTEE_REMARKS[reads.promised]
                 )
         elif finding.exit_code and finding.brief and finding.check != DURABILITY and not first:
-            yield HeadlineMetric(_TOPIC_OF_CHECK.get(finding.check, Topic.OTHER), label_of(finding.brief))
+            yield HeadlineMetric(_TOPIC_OF_CHECK.get(finding.check, HeadlineTopic.OTHER), label_of(finding.brief))
 
 
-def _kept(verification: Verification | None) -> Iterator[HeadlineMetric]:
+def _durability_metrics(verification: Verification | None) -> Iterator[HeadlineMetric]:
     v = verification
     if v is None or not v.asked or not v.acknowledged:
         return
-    if v.judged or v.failed:
+    if v.conclusive or v.failed:
         text = f"{v.lost:,} of {v.acknowledged:,} acknowledged writes lost"
-        yield HeadlineMetric(Topic.LOST_WRITES, text, f"{v.lost:,} lost")
+        yield HeadlineMetric(HeadlineTopic.LOST_WRITES, text, f"{v.lost:,} lost")
         others = {"diverged": v.diverged, "phantom": v.phantom}
-        yield from (HeadlineMetric(Topic.OTHER, f"{count:,} {word}") for word, count in others.items() if count)
+        yield from (HeadlineMetric(HeadlineTopic.OTHER, f"{count:,} {word}") for word, count in others.items() if count)
     else:
-        yield HeadlineMetric(Topic.OTHER, f"{v.acknowledged:,} acknowledged writes not verified")
+        yield HeadlineMetric(HeadlineTopic.OTHER, f"{v.acknowledged:,} acknowledged writes not verified")
 
 
 def _stall(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
     if stalls := [result.stall for result in results if result.stall]:
         if any(result.outcome.writes_ok for result in results) and not any(result.outages for result in results):
-            yield HeadlineMetric(Topic.DOWNTIME, "no write downtime")
+            yield HeadlineMetric(HeadlineTopic.DOWNTIME, "no write downtime")
         yield _stall_metric(max(stalls))
 
 
 def _stall_metric(stall: ClientStall) -> HeadlineMetric:
-    return HeadlineMetric(Topic.CLIENT_STALL, str(stall), str(stall._replace(users=0)))
+    return HeadlineMetric(HeadlineTopic.CLIENT_STALL, str(stall), str(stall._replace(users=0)))

@@ -6,7 +6,7 @@ from enum import IntEnum, auto
 from typing import NamedTuple
 
 
-class Topic(IntEnum):
+class HeadlineTopic(IntEnum):
     """What a headline metric is about, the most important first."""
 
     LINEARIZABILITY = auto()
@@ -24,11 +24,11 @@ class Topic(IntEnum):
 class HeadlineMetric(NamedTuple):
     """A result in words, such as ``0 of 1,758 acknowledged writes lost``."""
 
-    topic: Topic
+    topic: HeadlineTopic
     text: str
     short: str = ""
     """The text for a narrow line, such as ``0 lost``; empty if there is no shorter one."""
 
     @classmethod
-    def with_detail(cls, topic: Topic, short: str, detail: str) -> HeadlineMetric:
+    def with_detail(cls, topic: HeadlineTopic, short: str, detail: str) -> HeadlineMetric:
         return cls(topic, short + detail, short)

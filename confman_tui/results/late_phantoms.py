@@ -7,9 +7,9 @@ from dataclasses import replace
 
 from confman_tui.core.errors import EXIT_LOST, ExitReason
 from confman_tui.history.write_verdict import BrokenKey, Verification
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series, SeriesKind
-from confman_tui.results.statistics.repeats import MOST_BROKEN_KEYS
-from confman_tui.results.thresholds.evaluation import judged_again
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind
+from confman_tui.results.statistics.repeats import MAX_BROKEN_KEYS
+from confman_tui.results.thresholds.evaluation import recheck_verification
 
 
 def step_stem(kind: SeriesKind, scenario: str, value: int) -> str:
@@ -17,7 +17,7 @@ def step_stem(kind: SeriesKind, scenario: str, value: int) -> str:
     return f"sweep-{scenario}-{value}" if kind is SeriesKind.ENTRIES else f"{scenario}-{kind}-{value}"
 
 
-def late_words(run: str, keys: Sequence[BrokenKey]) -> str:
+def late_phantoms_text(run: str, keys: Sequence[BrokenKey]) -> str:
     return f"{run}: {_late_keys_text(keys)}"
 
 
@@ -28,26 +28,26 @@ def _late_keys_text(keys: Sequence[BrokenKey]) -> str:
     return f"{some} present, applied late: {keys[0].key}{more}"
 
 
-def late_reason(run: str, keys: Sequence[BrokenKey]) -> ExitReason:
-    return ExitReason(EXIT_LOST, late_words(run, keys), "refused writes present")
+def late_phantoms_reason(run: str, keys: Sequence[BrokenKey]) -> ExitReason:
+    return ExitReason(EXIT_LOST, late_phantoms_text(run, keys), "refused writes present")
 
 
-def verdict_with_late(verdict: Verification | None, keys: Sequence[BrokenKey]) -> Verification:
+def verification_with_phantoms(verdict: Verification | None, keys: Sequence[BrokenKey]) -> Verification:
     verdict = verdict or Verification()
     return replace(
         verdict,
         phantom=verdict.phantom + len(keys),
         late=verdict.late + len(keys),
-        broken=(*verdict.broken, *keys)[:MOST_BROKEN_KEYS],
+        broken=(*verdict.broken, *keys)[:MAX_BROKEN_KEYS],
     )
 
 
-def result_with_late(result: ScenarioResult, keys: Sequence[BrokenKey]) -> ScenarioResult:
-    verdict = verdict_with_late(result.verification, keys)
-    return replace(result, verification=verdict, thresholds=judged_again(result.thresholds, verdict))
+def result_with_phantoms(result: ScenarioResult, keys: Sequence[BrokenKey]) -> ScenarioResult:
+    verdict = verification_with_phantoms(result.verification, keys)
+    return replace(result, verification=verdict, thresholds=recheck_verification(result.thresholds, verdict))
 
 
-def series_with_late(series: Series, stem: str, keys: Sequence[BrokenKey]) -> Series:
+def series_with_phantoms(series: RunSeries, stem: str, keys: Sequence[BrokenKey]) -> RunSeries:
     """Add late phantoms to the step whose `step_stem` is ``stem``."""
     # a capacity search repeats rates, and a phantom must count once
     last = {point.value: point for point in series.points}
@@ -55,8 +55,8 @@ def series_with_late(series: Series, stem: str, keys: Sequence[BrokenKey]) -> Se
         replace(
             point,
             results=tuple(
-                result_with_late(result, keys)
-                if step_stem(series.kind, result.of_scenario, point.value) == stem and point is last[point.value]
+                result_with_phantoms(result, keys)
+                if step_stem(series.kind, result.catalogue_name, point.value) == stem and point is last[point.value]
                 else result
                 for result in point.results
             ),
@@ -66,13 +66,13 @@ def series_with_late(series: Series, stem: str, keys: Sequence[BrokenKey]) -> Se
     return replace(series, points=tuple(points))
 
 
-def drill_with_late(ended: DrillEnded, keys: Sequence[BrokenKey]) -> DrillEnded:
-    reason = late_reason("drill", keys)
-    verification = verdict_with_late(ended.verification, keys)
+def drill_with_phantoms(ended: DrillEnded, keys: Sequence[BrokenKey]) -> DrillEnded:
+    reason = late_phantoms_reason("drill", keys)
+    verification = verification_with_phantoms(ended.verification, keys)
     return replace(
         ended,
         verification=verification,
-        thresholds=judged_again(ended.thresholds, verification),
+        thresholds=recheck_verification(ended.thresholds, verification),
         verdict=f"{ended.verdict.rstrip('.')}; {_late_keys_text(keys)}",
         reasons=(*ended.reasons, reason),
     )

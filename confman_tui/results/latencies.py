@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import lru_cache
 
-from confman_tui.load.histogram import slots_of
+from confman_tui.load.histogram import decode_buckets
 
-_LONGEST_TEXT = 400_000
+_MAX_ENCODED_LENGTH = 400_000
 """A histogram of 1 µs to 60 s has at most 17,000 buckets of a few bytes each."""
 
 
@@ -16,7 +16,7 @@ _LONGEST_TEXT = 400_000
 class Latencies:
     """The latencies of a run, or of a part of its requests."""
 
-    slots: Mapping[int, int]
+    buckets: Mapping[int, int]
     """Request counts by latency in µs, ascending."""
     role: str = ""
     name: str = ""
@@ -27,7 +27,7 @@ class Latencies:
     def read(cls, histogram: str, role: str = "", name: str = "") -> Latencies:
         """Decode an HdrHistogram; the result is empty if the text is empty or invalid."""
         try:
-            slots = slots_of(histogram) if 0 < len(histogram) <= _LONGEST_TEXT else {}
+            slots = decode_buckets(histogram) if 0 < len(histogram) <= _MAX_ENCODED_LENGTH else {}
             return cls({us: count for us, count in slots.items() if us > 0 and count > 0}, role, name)
         except Exception:
             # for damaged files the decoder raises errors of struct, zlib, base64 and its own
@@ -35,4 +35,4 @@ class Latencies:
 
     @property
     def total(self) -> int:
-        return sum(self.slots.values())
+        return sum(self.buckets.values())

@@ -14,7 +14,7 @@ from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import Fact
 from confman_tui.cluster.watch_mode import WatchUse
 from confman_tui.core.errors import ExitReason, exit_code_of
-from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.node_return import NodeRecovery
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.generator_use import GeneratorUse
@@ -284,7 +284,7 @@ class ScenarioResult:
     """All faults caused by this program during the run, in order; of repeated runs, the last one's."""
     fault_schedule: str = ""
     """The run's fault schedule in the form of ``--faults``; empty if there was none."""
-    returns: tuple[NodeReturn, ...] = ()
+    returns: tuple[NodeRecovery, ...] = ()
     """The node recoveries of all repeats, in order."""
     availability: tuple[NodeAvailability, ...] = ()
     """How each configured node served reads in the last repeat; empty if unknown."""
@@ -318,7 +318,7 @@ class ScenarioResult:
         return worst_stall((self.outcome, *self.repeats))
 
     @property
-    def of_scenario(self) -> str:
+    def catalogue_name(self) -> str:
         return self.scenario or self.name
 
     @property
@@ -344,7 +344,7 @@ class DrillRound:
     """Recovery time: seconds from the end of the fault until the node had caught up; None if not seen."""
     no_return: str = ""
     """Why the node did not recover in time; empty if it did or was not waited for."""
-    back: NodeReturn | None = None
+    back: NodeRecovery | None = None
     """The steps and cost of the node's recovery; None in drills of early versions."""
     began: float | None = None
     ended: float | None = None
@@ -423,7 +423,7 @@ class SeriesPoint:
 
 
 @dataclass(frozen=True, slots=True)
-class Series:
+class RunSeries:
     """Runs of the same scenarios that differ in one value."""
 
     kind: SeriesKind

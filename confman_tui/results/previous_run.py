@@ -19,7 +19,7 @@ from confman_tui.settings import Settings
 _COMPARED: tuple[Measure, ...] = ("rps", "p50_us", "p99_us")
 
 
-class KeptRun:
+class PreviousRun:
     """The earlier run, read before the present one overwrites it."""
 
     def __init__(self, settings: Settings, scenario: str) -> None:
@@ -39,7 +39,7 @@ class KeptRun:
         except ResultsError:
             return None
 
-    def compared(self, result: ScenarioResult) -> ScenarioResult:
+    def with_comparison(self, result: ScenarioResult) -> ScenarioResult:
         """Attach the comparison to the result if both runs were completed with the same settings."""
         kept = self._result
         if kept is None:

@@ -8,13 +8,13 @@ from typing import Any, NamedTuple
 
 from confman_tui.core.errors import ExitReason
 from confman_tui.results.formatting import one_line, wrapped
-from confman_tui.results.headline import headline, opening, overall_headline
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series
+from confman_tui.results.headline import headline, overall_headline, verdict_prefix
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.sentences import protocol_remarks, store_lines
+from confman_tui.results.tables.sentences import protocol_remarks, system_caveat_lines
 from confman_tui.results.tables.series_table import series_table
-from confman_tui.results.verdict import in_order, verdict_of
+from confman_tui.results.verdict import verdict_from_reasons, verdict_of
 
 
 class CommandOutput(NamedTuple):
@@ -26,11 +26,11 @@ class CommandOutput(NamedTuple):
 
 
 def runs_summary(
-    results: Sequence[ScenarioResult], series: Sequence[Series], others: Sequence[ExitReason] = (), *, verbose: bool
+    results: Sequence[ScenarioResult], series: Sequence[RunSeries], others: Sequence[ExitReason] = (), *, verbose: bool
 ) -> str:
     """Return the summary of scenarios and series. ``others`` are exit reasons from outside the runs."""
     several = len(results) + len(series) > 1
-    verdicts = [overall_headline(results, others)] if results else _beyond_series(series, others)
+    verdicts = [overall_headline(results, others)] if results else _outside_failure_lines(series, others)
     verdicts += [headline(one, ", ".join(one.scenarios) if several else "") for one in series]
     if verbose and len(results) > 1:
         verdicts += [headline(one, one.name) for one in results]
@@ -46,15 +46,20 @@ def runs_summary(
 def drill_summary(ended: DrillEnded, load: ScenarioResult | None, *, verbose: bool) -> str:
     """Return the summary of a drill; ``load`` is the run that wrote throughout it."""
     loads = [load] if load is not None else []
-    lines = [wrapped(headline(ended)), "", drill_table(ended), *map(wrapped, store_lines(loads, verbose=verbose))]
+    lines = [
+        wrapped(headline(ended)),
+        "",
+        drill_table(ended),
+        *map(wrapped, system_caveat_lines(loads, verbose=verbose)),
+    ]
     return "\n".join(lines) + _footer(loads, verbose=verbose)
 
 
-def _beyond_series(series: Sequence[Series], others: Sequence[ExitReason]) -> list[str]:
+def _outside_failure_lines(series: Sequence[RunSeries], others: Sequence[ExitReason]) -> list[str]:
     """Return a first line for failures outside the series, which their own verdicts would hide."""
     known = {reason.code for one in series for reason in verdict_of(one).reasons}
-    verdict = in_order(reason for reason in others if reason.code not in known)
-    return [f"{opening(verdict)}: results so far"] if verdict.exit_code else []
+    verdict = verdict_from_reasons(reason for reason in others if reason.code not in known)
+    return [f"{verdict_prefix(verdict)}: results so far"] if verdict.exit_code else []
 
 
 def _footer(runs: Sequence[ScenarioResult], *, verbose: bool) -> str:

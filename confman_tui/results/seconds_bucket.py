@@ -9,7 +9,7 @@ from typing import Self
 
 from confman_tui.load.run_model import Cause, SecondSample
 
-LONG_S = 1.5
+STALLED_SAMPLE_S = 1.5
 """A sample that lasted at least this long comes from a load that stalled, and covers the seconds it missed."""
 
 
@@ -33,7 +33,7 @@ class SecondsBucket:
     p99_us: int | None
     max_us: int | None
     scenario: str = ""
-    stood_still: bool = False
+    covers_stall: bool = False
     """If true, the load stalled, and it is unknown when within the bucket its requests ended."""
 
     @property
@@ -53,13 +53,15 @@ class SecondsBucket:
     def of(sample: SecondSample, scenario: str) -> SecondsBucket:
         """Convert a sample, which counts as one second unless the load stalled."""
         lasted = sample.end - sample.start
-        seconds = lasted if lasted >= LONG_S else 1.0
+        seconds = lasted if lasted >= STALLED_SAMPLE_S else 1.0
         failed = {cause: count for cause, count in sample.failed.items() if count}
         counts = sample.ok, round(sample.ok / seconds), failed, round(sample.failures / seconds)
         latencies = sample.p50_us, sample.p95_us, sample.p99_us, sample.max_us
-        return SecondsBucket(sample.start, sample.end, seconds, *counts, *latencies, scenario, lasted >= LONG_S)
+        return SecondsBucket(
+            sample.start, sample.end, seconds, *counts, *latencies, scenario, lasted >= STALLED_SAMPLE_S
+        )
 
-    def merged(self, later: Self) -> Self:
+    def merged_with(self, later: Self) -> Self:
         return replace(
             self,
             end=later.end,
@@ -72,7 +74,7 @@ class SecondsBucket:
             p95_us=_greater(self.p95_us, later.p95_us),
             p99_us=_greater(self.p99_us, later.p99_us),
             max_us=_greater(self.max_us, later.max_us),
-            stood_still=False,
+            covers_stall=False,
         )
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.core.errors import EXIT_NO_SUCCESS
-from confman_tui.history.finding import Evidence, Finding, Status
+from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.load.run_model import RunOutcome
 
 CHECK = "locustfile"
@@ -25,7 +25,11 @@ def locustfile_finding(outcome: RunOutcome) -> Finding:
     elif outcome.locustfile_exit_code:
         brief = summary = f"the locustfile set exit code {outcome.locustfile_exit_code}"
     elif outcome.invalid:
-        return Finding(CHECK, Status.WARNING, "a worker did not report to the end; the file's writes are not verified")
+        return Finding(
+            CHECK, FindingStatus.WARNING, "a worker did not report to the end; the file's writes are not verified"
+        )
     else:
-        return Finding(CHECK, Status.PASSED, "no exceptions; the file's own writes are not verified", metrics=metrics)
-    return Finding(CHECK, Status.FAILED, summary, EXIT_NO_SUCCESS, brief, metrics, Evidence(tuple(notes)))
+        return Finding(
+            CHECK, FindingStatus.PASSED, "no exceptions; the file's own writes are not verified", metrics=metrics
+        )
+    return Finding(CHECK, FindingStatus.FAILED, summary, EXIT_NO_SUCCESS, brief, metrics, Evidence(tuple(notes)))

@@ -12,7 +12,7 @@ V = TypeVar("V")
 class Track(Generic[V]):
     """The changes of one value; all times are seconds since the epoch on the program's steady clock."""
 
-    MOST = 20_000
+    MAX_CHANGES = 20_000
 
     def __init__(self) -> None:
         self._starts: list[float] = []
@@ -30,15 +30,15 @@ class Track(Generic[V]):
             return
         self._starts.append(at)
         self._values.append(value)
-        if len(self._starts) > self.MOST:
+        if len(self._starts) > self.MAX_CHANGES:
             self._thin()
 
     def _thin(self) -> None:
         """Drop values of the older half that lasted less than half a second and then, if needed, the oldest ones."""
-        half = self.MOST // 2
+        half = self.MAX_CHANGES // 2
         starts, values = self._starts, self._values
         kept = [0, *(i for i in range(1, half) if starts[i + 1] - starts[i] >= 0.5), *range(half, len(starts))]
-        kept = kept[max(0, len(kept) - self.MOST * 3 // 4) :]
+        kept = kept[max(0, len(kept) - self.MAX_CHANGES * 3 // 4) :]
         self._starts = [starts[i] for i in kept]
         self._values = [values[i] for i in kept]
 

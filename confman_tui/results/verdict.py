@@ -12,12 +12,12 @@ from enum import StrEnum
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.core.errors import (
     EXIT_GENERATOR_BOUND,
+    EXIT_INCONCLUSIVE,
     EXIT_INTERRUPTED,
     EXIT_NO_SUCCESS,
     EXIT_OK,
     EXIT_ORDER,
     EXIT_THRESHOLD,
-    EXIT_UNJUDGED,
     EXIT_WORKERS,
     ExitReason,
     exit_code_of,
@@ -27,10 +27,10 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series, ThresholdState
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdState
 from confman_tui.results.statistics.repeats import runs_of
 from confman_tui.results.task_errors import CHECK as LOCUSTFILE
-from confman_tui.results.thresholds.words import failure_words
+from confman_tui.results.thresholds.words import threshold_failure_text
 from confman_tui.settings.scenarios import DRILL_NAME
 
 
@@ -47,7 +47,7 @@ class State(StrEnum):
     """A trial of a capacity search whose rate was too high. The search is meant to find such a rate."""
 
 
-BOUND = "generator-bound"
+GENERATOR_BOUND = "generator-bound"
 THRESHOLD_FAILED = "threshold broken"
 NO_SUCCESS = "no request succeeded"
 STOPPED_EARLY = "stopped early"
@@ -55,7 +55,7 @@ STOPPED_IN_WARMUP = "stopped in warm-up"
 OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
 """The exit codes that too high a rate causes."""
 NO_ROUND = "no round checked"
-_SAVED_WORDS = {
+_LEGACY_SHORT_REASONS = {
     "no round could be judged": NO_ROUND,
     " did not come back: ": NOT_BACK,
     " holds could not be shown": "downtime limit not checked",
@@ -99,23 +99,23 @@ class Verdict:
             return State.PASSED
         if self.exit_code == EXIT_OK:
             return State.OVER_LIMIT if self.reasons[0].code else State.MARKED
-        return State.NOT_JUDGED if self.exit_code in (EXIT_UNJUDGED, EXIT_INTERRUPTED) else State.FAILED
+        return State.NOT_JUDGED if self.exit_code in (EXIT_INCONCLUSIVE, EXIT_INTERRUPTED) else State.FAILED
 
     @property
     def why(self) -> str:
         """The first reason in a few words; empty if the run passed."""
-        return word_of(self.reasons[0]) if self.reasons else ""
+        return short_reason(self.reasons[0]) if self.reasons else ""
 
     def __str__(self) -> str:
         return ": ".join(label_of(one) for one in (self.state.value, self.why) if one)
 
 
-CUT_OFF = Verdict((ExitReason(EXIT_INTERRUPTED, "the program was killed while it ran", "broken off"),))
+ABORTED = Verdict((ExitReason(EXIT_INTERRUPTED, "the program was killed while it ran", "broken off"),))
 """The verdict on a run without a result."""
 
 
-def word_of(reason: ExitReason) -> str:
-    saved = next((word for part, word in _SAVED_WORDS.items() if part in reason.text), "")
+def short_reason(reason: ExitReason) -> str:
+    saved = next((word for part, word in _LEGACY_SHORT_REASONS.items() if part in reason.text), "")
     if saved and reason.word in ("", NO_SUCCESS, "unavailable too long"):
         return saved
     return reason.word or one_line(bare_text(reason).partition(": ")[0], 40)  # only old saved runs have no word
@@ -126,22 +126,22 @@ def bare_text(reason: ExitReason) -> str:
     return reason.text.removeprefix(f"{DRILL_NAME}: ")
 
 
-def verdict_of(ended: ScenarioResult | DrillEnded | Series) -> Verdict:
+def verdict_of(ended: ScenarioResult | DrillEnded | RunSeries) -> Verdict:
     match ended:
         case ScenarioResult():
-            return Verdict(in_order(_of_run(ended)).reasons, ended.is_trial)
+            return Verdict(verdict_from_reasons(_run_reasons(ended)).reasons, ended.is_trial)
         case DrillEnded():
-            return in_order(ended.reasons)
-        case Series():
-            return in_order(_of_series(ended))
+            return verdict_from_reasons(ended.reasons)
+        case RunSeries():
+            return verdict_from_reasons(_series_reasons(ended))
 
 
-def in_order(reasons: Iterable[ExitReason]) -> Verdict:
+def verdict_from_reasons(reasons: Iterable[ExitReason]) -> Verdict:
     order = {code: place for place, code in enumerate(EXIT_ORDER)}
     return Verdict(tuple(sorted(dict.fromkeys(reasons), key=lambda one: order.get(one.code, len(order)))))
 
 
-def _of_run(result: ScenarioResult) -> Iterator[ExitReason]:
+def _run_reasons(result: ScenarioResult) -> Iterator[ExitReason]:
     outcome = result.outcome
     yield from result.troubles
     yield from filter(None, (finding.reason for finding in findings_of(result)))
@@ -153,57 +153,61 @@ def _of_run(result: ScenarioResult) -> Iterator[ExitReason]:
         unmeasured and any(one.state is ThresholdState.UNKNOWN for one in result.thresholds)
     ):
         word = STOPPED_IN_WARMUP if result.warmup_s else STOPPED_EARLY
-        yield ExitReason(EXIT_UNJUDGED, f"{word}, before any request was measured", word)
+        yield ExitReason(EXIT_INCONCLUSIVE, f"{word}, before any request was measured", word)
     if fruitless := sum(run.requests == run.failures for run in runs) - unmeasured:
         text = NO_SUCCESS + f" in {fruitless} of {len(runs)} runs" * (fruitless < len(runs))
         yield ExitReason(EXIT_NO_SUCCESS, text, text)
     for threshold in result.thresholds:
         if threshold.failed and not (unmeasured and threshold.state is ThresholdState.UNKNOWN):
             word = "threshold unknown" if threshold.state is ThresholdState.UNKNOWN else THRESHOLD_FAILED
-            yield ExitReason(EXIT_THRESHOLD, failure_words(threshold), word)
+            yield ExitReason(EXIT_THRESHOLD, threshold_failure_text(threshold), word)
     if (bound := result.generator_bound) is not None:
         code = EXIT_GENERATOR_BOUND if result.strict else EXIT_OK
-        yield ExitReason(code, f"the generator was the limit: {bound.reason}", BOUND)
+        yield ExitReason(code, f"the generator was the limit: {bound.reason}", GENERATOR_BOUND)
     if outcome.stopped_early and not result.aborted and not result.troubles and unmeasured < len(runs):
         yield ExitReason(EXIT_OK, f"stopped early, after {result.duration_s:.1f} s", STOPPED_EARLY)
 
 
-def of_writes(verification: Verification) -> Iterator[ExitReason]:
+def durability_reasons(verification: Verification) -> Iterator[ExitReason]:
     return filter(None, [durability_finding(verification).reason])
 
 
-def of_trial(result: ScenarioResult) -> list[ExitReason]:
+def trial_reasons(result: ScenarioResult) -> list[ExitReason]:
     """Return a trial's reasons that count for the search; overload does not, since that is the search's purpose."""
     expected = [EXIT_OK, *OVERLOAD_CODES]
-    expected += [EXIT_UNJUDGED] * (result.outcome.requests == result.outcome.failures)
+    expected += [EXIT_INCONCLUSIVE] * (result.outcome.requests == result.outcome.failures)
     return [reason for reason in verdict_of(result).reasons if reason.code not in expected]
 
 
-def of_capacity(series: Series, found: Capacity) -> Iterator[ExitReason]:
+def capacity_reasons(series: RunSeries, found: Capacity) -> Iterator[ExitReason]:
     yield from (ExitReason(EXIT_THRESHOLD, text, THRESHOLD_FAILED) for text in found.unmet)
     if found.rps is None:
         measured = found.failing is not None and not (found.generator_bound or series.stopped_early)
-        yield ExitReason(EXIT_THRESHOLD if measured else EXIT_UNJUDGED, found.sentence, "no rate sustained")
+        yield ExitReason(EXIT_THRESHOLD if measured else EXIT_INCONCLUSIVE, found.sentence, "no rate sustained")
     elif found.generator_bound:
-        yield ExitReason(EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK, found.sentence, BOUND)
+        yield ExitReason(
+            EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK, found.sentence, GENERATOR_BOUND
+        )
     elif found.cut_short:
         yield ExitReason(EXIT_OK, found.cut_short, STOPPED_EARLY if series.stopped_early else "limit not found")
 
 
-def _of_series(series: Series) -> Iterator[ExitReason]:
+def _series_reasons(series: RunSeries) -> Iterator[ExitReason]:
     for point in series.points:
         for result in point.results:
-            for reason in of_trial(result) if series.capacity else verdict_of(result).reasons:
-                yield replace(reason, text=f"{result.name} at {point.value:,}: {reason.text}", word=word_of(reason))
+            for reason in trial_reasons(result) if series.capacity else verdict_of(result).reasons:
+                yield replace(
+                    reason, text=f"{result.name} at {point.value:,}: {reason.text}", word=short_reason(reason)
+                )
     if series.capacity is not None:
-        yield from of_capacity(series, series.capacity)
+        yield from capacity_reasons(series, series.capacity)
     elif series.stopped_early:
         yield ExitReason(
             EXIT_OK, f"stopped early, after {len(series.points)} of {len(series.wanted)} steps", STOPPED_EARLY
         )
 
 
-def of_load(load: ScenarioResult) -> list[ExitReason]:
+def drill_load_reasons(load: ScenarioResult) -> list[ExitReason]:
     """Return the reasons of a drill's load that count for the drill."""
     # a locustfile can fail while the rounds, which the probe measures, pass
     of_locustfile = any(finding.check == LOCUSTFILE for finding in load.findings)

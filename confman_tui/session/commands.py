@@ -59,12 +59,12 @@ class SessionCommands(Protocol):
     ) -> None:
         """Search for the highest rate that meets the thresholds, up to ``max_rate``/s (None: ``--max-rate``)."""
 
-    def put_back(self) -> None: ...
+    def reset_data(self) -> None: ...
 
-    def note_screen_lag(self, seconds: float) -> None:
+    def report_tui_lag(self, seconds: float) -> None:
         """Report the TUI's event-loop lag for the run's files; called about once a second."""
 
-    def seed_after_all(self, volume: Volume) -> None:
+    def confirm_seeding(self, volume: Volume) -> None:
         """Confirm the volume of `ConfirmationNeeded`, and restart the activity that needed it."""
 
     def remove_leftovers(self) -> None:
@@ -97,7 +97,7 @@ class SessionCommands(Protocol):
     def quit(self) -> None:
         """Stop everything, clean up, end the demo cluster; ``PhaseChanged(CLOSED)`` is the end."""
 
-    def leave_behind(self) -> str:
+    def leftover_data_text(self) -> str:
         """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""
 
     def join(self, timeout_s: float) -> bool:

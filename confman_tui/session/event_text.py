@@ -11,35 +11,35 @@ from enum import StrEnum
 
 from confman_tui.checks.client_stall import worst_stall
 from confman_tui.checks.durability.finding import durability_finding
-from confman_tui.checks.reads.finding import reads_finding, stale_words
+from confman_tui.checks.reads.finding import format_stale_read, reads_finding
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.health.model import HealthFinding, Problem, Role, Severity
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.faults.node_return import NodeReturn
-from confman_tui.history.finding import Finding, Status
+from confman_tui.faults.node_return import NodeRecovery
+from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results import formatting
 from confman_tui.results.account import (
-    Name,
-    cause_words,
-    cost_words,
-    election_words,
-    fault_words,
-    led_at,
-    steps_words,
-    stuck_words,
+    NodeNamer,
+    elected_at,
+    election_cause_text,
+    election_text,
+    fault_text,
+    recovery_cost_text,
+    recovery_steps_text,
+    stalled_writes_text,
 )
 from confman_tui.results.headline import headline
-from confman_tui.results.late_phantoms import late_words
-from confman_tui.results.model import ScenarioResult, Series
+from confman_tui.results.late_phantoms import late_phantoms_text
+from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.tables.findings import GLYPHS as STATUS_GLYPHS
 from confman_tui.results.tables.findings import finding_line
 from confman_tui.results.tables.sentences import (
     comparison_line,
-    reads_words,
+    read_routing_text,
     timeout_note,
 )
-from confman_tui.results.thresholds.words import count_words, failure_words
+from confman_tui.results.thresholds.words import threshold_count_text, threshold_failure_text
 from confman_tui.results.verdict import STOPPED_EARLY, State, verdict_of
 from confman_tui.session.events import (
     CheckEnded,
@@ -96,16 +96,16 @@ class EventLine:
     level: Level = Level.INFO
 
 
-def line_of(event: Event, name: Name, known: Collection[float], now: float) -> EventLine | None:
+def line_of(event: Event, name: NodeNamer, known: Collection[float], now: float) -> EventLine | None:
     """Return the event's log line; None for samples, progress and gauges. ``name`` formats a node. ``known`` has the
     origins of elections already logged. ``now`` is for events without a time."""
     match event:
         case FactObserved(fact):
-            return _fact(fact, name)
+            return _fact_line(fact, name)
         case HealthChanged():
-            return _health(event)
+            return _health_line(event)
         case FaultCaused(fault):
-            return EventLine(fault.at, "⚑", fault_words(fault, name), Topic.FAULTS, Level.WARNING)
+            return EventLine(fault.at, "⚑", fault_text(fault, name), Topic.FAULTS, Level.WARNING)
         case WindowClosed(window) if window.end is not None:
             text = f"writes resumed after {formatting.short_seconds(window.seconds or 0.0)} of downtime"
             text += f" ({window.intended:,} scheduled meanwhile)" if window.intended else ""
@@ -114,27 +114,27 @@ def line_of(event: Event, name: Name, known: Collection[float], now: float) -> E
             level = Level.WARNING if election.stalled_users else Level.INFO
             return EventLine(now, "…", str(worst_stall([election])), Topic.CLUSTER, level)
         case ElectionMeasured(election, freed=True):
-            return EventLine(now, "…", stuck_words(election, name), Topic.CLUSTER, Level.WARNING)
+            return EventLine(now, "…", stalled_writes_text(election, name), Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured(election, explained=True):
             return EventLine(
-                now, "◔", f"election of {name(election.new_leader)}: {cause_words(election)}", Topic.CLUSTER
+                now, "◔", f"election of {name(election.new_leader)}: {election_cause_text(election)}", Topic.CLUSTER
             )
         case ElectionMeasured(election) if election.origin in known:
-            return _recovery(election)
+            return _throughput_recovery_line(election)
         case ElectionMeasured(one):
-            return EventLine(led_at(one), "◔", election_words(one, name), Topic.CLUSTER, election_level(one))
+            return EventLine(elected_at(one), "◔", election_text(one, name), Topic.CLUSTER, election_level(one))
         case ReturnMeasured(returned):
-            return _return(returned, name)
+            return _node_recovery_line(returned, name)
         case VerificationEnded(scenario, result):
-            return _finding(scenario, durability_finding(result), now)
+            return _finding_event_line(scenario, durability_finding(result), now)
         case LateWritesFound(scenario, at, keys):
-            return EventLine(at, "✗", late_words(scenario, keys), Topic.PROBLEMS, Level.ERROR)
+            return EventLine(at, "✗", late_phantoms_text(scenario, keys), Topic.PROBLEMS, Level.ERROR)
         case RegistersRead(first=first) if first is not None:
-            return EventLine(first.at, "◐", stale_words(first, name(first.node)), Topic.PROBLEMS, Level.WARNING)
+            return EventLine(first.at, "◐", format_stale_read(first, name(first.node)), Topic.PROBLEMS, Level.WARNING)
         case ReadsJudged(scenario, verdict):
-            return _finding(scenario, reads_finding(verdict, strict=event.strict), now)
+            return _finding_event_line(scenario, reads_finding(verdict, strict=event.strict), now)
         case CheckEnded(scenario, finding):
-            return _finding(scenario, finding, now)
+            return _finding_event_line(scenario, finding, now)
         case NoticeGiven():
             glyph = {Level.INFO: "·", Level.WARNING: "▲", Level.ERROR: "✗"}[event.level]
             topic = Topic.RUNS if event.level is Level.INFO else Topic.PROBLEMS
@@ -148,47 +148,53 @@ def line_of(event: Event, name: Name, known: Collection[float], now: float) -> E
             return _run_line(event, name, now)
 
 
-def _finding(scenario: str, finding: Finding, now: float) -> EventLine:
-    level = {Status.PASSED: Level.INFO, Status.FAILED: Level.ERROR}.get(finding.status, Level.WARNING)
+def _finding_event_line(scenario: str, finding: Finding, now: float) -> EventLine:
+    level = {FindingStatus.PASSED: Level.INFO, FindingStatus.FAILED: Level.ERROR}.get(finding.status, Level.WARNING)
     topic = Topic.PROBLEMS if finding.reason else Topic.RUNS
     return EventLine(now, STATUS_GLYPHS[finding.status], f"{scenario}: {finding_line(finding)}", topic, level)
 
 
-def _run_line(event: Event, name: Name, now: float) -> EventLine | None:
+def _run_line(event: Event, name: NodeNamer, now: float) -> EventLine | None:
     match event:
         case ScenarioStarted():
-            return EventLine(event.at, "▸", _started(event), Topic.RUNS)
+            return EventLine(event.at, "▸", _scenario_started_text(event), Topic.RUNS)
         case RunDeferred() | DeferredRunDropped():
-            return EventLine(event.at, "·", deferred_words(event), Topic.RUNS)
+            return EventLine(event.at, "·", deferred_run_text(event), Topic.RUNS)
         case RateChanged():
-            text = f"rate {formatting.asked(event.rate)}, was {formatting.asked(event.before)}"
+            text = (
+                f"rate {formatting.format_target_rate(event.rate)}, was {formatting.format_target_rate(event.before)}"
+            )
             return EventLine(event.at, "⇅", text, Topic.RUNS)
         case ScenarioEnded(result):
-            return _scenario_ended(result)
+            return _scenario_ended_line(result)
         case GeneratorLimitReached(scenario, at, bound):
             text = f"{scenario}: generator-bound, not the cluster's limit: {bound.reason}"
             tip = f"; try {bound.advice}" if bound.advice else ""
             return EventLine(at, "▲", text + tip, Topic.PROBLEMS, Level.WARNING)
         case ThresholdsChanged(scenario, at, broken=broken) if broken:
-            text = f"{scenario}: {'; '.join(map(failure_words, broken))}"
+            text = f"{scenario}: {'; '.join(map(threshold_failure_text, broken))}"
             return EventLine(at, "✖", text, Topic.PROBLEMS, Level.WARNING)
         case DrillRoundEnded(ended):
-            return _round(ended, name, now)
+            return _drill_round_line(ended, name, now)
         case DrillEnded():
-            return EventLine(now, "◆", headline(event, "drill"), Topic.RUNS, _level(event))
+            return EventLine(now, "◆", headline(event, "drill"), Topic.RUNS, _verdict_level(event))
         case SweepRefused():
-            return EventLine(event.at, "▲", refused_words(event), Topic.PROBLEMS, Level.WARNING)
+            return EventLine(event.at, "▲", sweep_refusal_text(event), Topic.PROBLEMS, Level.WARNING)
         case ConfirmationNeeded(volume):
             return EventLine(event.at, "▲", f"not seeded unless confirmed: {volume}", Topic.PROBLEMS, Level.WARNING)
         case SeriesEnded(series):
             return EventLine(
-                now, "◆", headline(series, series.title if series.capacity else "series"), Topic.RUNS, _level(series)
+                now,
+                "◆",
+                headline(series, series.title if series.capacity else "series"),
+                Topic.RUNS,
+                _verdict_level(series),
             )
         case _:
             return None
 
 
-def deferred_words(event: RunDeferred | DeferredRunDropped) -> str:
+def deferred_run_text(event: RunDeferred | DeferredRunDropped) -> str:
     one = len(event.names) == 1
     what = event.names[0] if one else f"{len(event.names)} scenarios"
     if isinstance(event, DeferredRunDropped):
@@ -197,14 +203,14 @@ def deferred_words(event: RunDeferred | DeferredRunDropped) -> str:
     return f"{what} {'starts' if one else 'start'} {when}"
 
 
-def refused_words(event: SweepRefused) -> str:
+def sweep_refusal_text(event: SweepRefused) -> str:
     return (
         f"no sweep: the cluster holds {formatting.count(event.held)} keys, {formatting.count(event.seeded)} of them "
         f"seeded, and {formatting.count(event.largest)} is the largest size requested"
     )
 
 
-def _fact(fact: Fact, name: Name) -> EventLine:
+def _fact_line(fact: Fact, name: NodeNamer) -> EventLine:
     if fact.kind.changes_membership:
         return EventLine(fact.at, "±", fact.detail, Topic.CLUSTER, Level.INFO)
     node = name(fact.node)
@@ -238,49 +244,49 @@ def election_level(election: Election) -> Level:
     return Level.WARNING if worse else Level.INFO
 
 
-def _return(returned: NodeReturn, name: Name) -> EventLine | None:
+def _node_recovery_line(returned: NodeRecovery, name: NodeNamer) -> EventLine | None:
     """Return a line on the recovery's steps or, once it is over, on its cost to clients, if any."""
     node, at = name(returned.node), returned.at + (returned.total_s or 0.0)
     if returned.over:
-        cost = cost_words(returned)
+        cost = recovery_cost_text(returned)
         return EventLine(at, "↘", f"recovery of {node}: {cost}", Topic.CLUSTER, Level.WARNING) if cost else None
     level = Level.INFO if returned.follows_s is not None else Level.WARNING
-    return EventLine(at, "←", f"recovery of {node}: {steps_words(returned)}", Topic.CLUSTER, level)
+    return EventLine(at, "←", f"recovery of {node}: {recovery_steps_text(returned)}", Topic.CLUSTER, level)
 
 
-def _recovery(election: Election) -> EventLine | None:
+def _throughput_recovery_line(election: Election) -> EventLine | None:
     if election.recover90_s is None:
         return None
     at = election.origin + election.recover90_s
     return EventLine(at, "↗", f"back at 90 % after {formatting.short_seconds(election.recover90_s)}", Topic.CLUSTER)
 
 
-def _started(event: ScenarioStarted) -> str:
+def _scenario_started_text(event: ScenarioStarted) -> str:
     people = "1 user" if event.users == 1 else f"{event.users} users"
     if event.rate is not None:
-        people += f", {formatting.asked(event.rate)}"
+        people += f", {formatting.format_target_rate(event.rate)}"
     span = "until stopped" if event.duration_s is None else f"{event.duration_s:.0f} s"
     parts = [people, span, f"{formatting.count(event.entries_before)} keys"]
-    parts += [words] if (words := reads_words(event.reads)) else []
+    parts += [words] if (words := read_routing_text(event.reads)) else []
     parts += [event.step] if event.step else []
     parts += [f"run {event.run} of {event.runs}"] if event.runs > 1 else []
     parts += [f"after {event.warmup_s:g} s of warm-up"] if event.warmup_s else []
     return f"{event.name} started: {', '.join(parts)}"
 
 
-def _level(ended: ScenarioResult | DrillEnded | Series) -> Level:
+def _verdict_level(ended: ScenarioResult | DrillEnded | RunSeries) -> Level:
     return {State.PASSED: Level.INFO, State.FAILED: Level.ERROR}.get(verdict_of(ended).state, Level.WARNING)
 
 
-def _scenario_ended(result: ScenarioResult) -> EventLine:
-    outcome, name = result.outcome, "the drill's load" if result.of_scenario == DRILL_NAME else result.name
+def _scenario_ended_line(result: ScenarioResult) -> EventLine:
+    outcome, name = result.outcome, "the drill's load" if result.catalogue_name == DRILL_NAME else result.name
     notes = [f"{outcome.not_started:,} never sent" * bool(outcome.not_started), result.note, timeout_note(result)]
-    notes += [comparison_line(result, short=True), count_words(result.thresholds)]
+    notes += [comparison_line(result, short=True), threshold_count_text(result.thresholds)]
     text = " · ".join([headline(result, name), *(note for note in notes if note and note != STOPPED_EARLY)])
-    return EventLine(outcome.ended, "■", text, Topic.RUNS, _level(result))
+    return EventLine(outcome.ended, "■", text, Topic.RUNS, _verdict_level(result))
 
 
-def _round(ended: DrillRound, name: Name, now: float) -> EventLine:
+def _drill_round_line(ended: DrillRound, name: NodeNamer, now: float) -> EventLine:
     head = f"drill round {ended.number} of {ended.total}"
     back = ""
     if ended.return_s is not None:
@@ -295,7 +301,7 @@ def _round(ended: DrillRound, name: Name, now: float) -> EventLine:
     return EventLine(now, "◆", text + back, Topic.RUNS, Level.WARNING if ended.no_return else Level.INFO)
 
 
-_REPORTED_OTHERWISE = (
+_REPORTED_BY_OTHER_EVENTS = (
     Problem.NO_QUORUM,
     Problem.NO_LEADER,
     Problem.MEMBER_DOWN,
@@ -307,12 +313,12 @@ _REPORTED_OTHERWISE = (
 )
 
 
-def _health(event: HealthChanged) -> EventLine | None:
+def _health_line(event: HealthChanged) -> EventLine | None:
     """Return a line on the health findings that no other event reports."""
     unlisted = {member.name for member in event.health.members if member.endpoint is None}
 
     def logged(finding: HealthFinding) -> bool:
-        return finding.kind not in _REPORTED_OTHERWISE or finding.subject in unlisted
+        return finding.kind not in _REPORTED_BY_OTHER_EVENTS or finding.subject in unlisted
 
     raised = list(filter(logged, event.raised))
     texts = [f"{'; '.join(finding.text for finding in raised)}. {raised[0].advice}"] if raised else []

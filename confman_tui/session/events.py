@@ -28,7 +28,7 @@ from confman_tui.results.cluster_events import WindowClosed as WindowClosed
 from confman_tui.results.cluster_events import WritesAcknowledged as WritesAcknowledged
 from confman_tui.results.model import DrillEnded as DrillEnded
 from confman_tui.results.model import DrillRound as DrillRound
-from confman_tui.results.model import ScenarioResult, Series, ThresholdResult
+from confman_tui.results.model import RunSeries, ScenarioResult, ThresholdResult
 from confman_tui.settings.fault_kinds import FaultKind
 from confman_tui.settings.scenarios import KEEPALIVE_S, Reads
 from confman_tui.settings.volume import Volume
@@ -268,12 +268,12 @@ class DrillRoundEnded:
 
 @dataclass(frozen=True, slots=True)
 class SeriesStepEnded:
-    series: Series
+    series: RunSeries
 
 
 @dataclass(frozen=True, slots=True)
 class SeriesEnded:
-    series: Series
+    series: RunSeries
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_ORDER, EXIT_UNWRITTEN, ExitReason, exit_code_of
-from confman_tui.results.late_phantoms import late_reason
-from confman_tui.results.verdict import of_capacity, of_trial, verdict_of
+from confman_tui.results.late_phantoms import late_phantoms_reason
+from confman_tui.results.verdict import capacity_reasons, trial_reasons, verdict_of
 from confman_tui.session.events import DrillEnded, Event, LateWritesFound, NoticeGiven, ScenarioEnded, SeriesEnded
 from confman_tui.settings.scenarios import DRILL_NAME
 
-_ON_THEIR_OWN = (EXIT_OK, EXIT_INTERRUPTED, EXIT_UNWRITTEN)
+_IGNORED_VERDICT_CODES = (EXIT_OK, EXIT_INTERRUPTED, EXIT_UNWRITTEN)
 """Warnings don't count, and the session itself reports interruptions and unwritten files."""
 
 
@@ -48,27 +48,31 @@ class ExitReasons:
         """Add the reasons that follow from an event."""
         match event:
             case LateWritesFound(scenario, keys=keys):
-                self._note([late_reason(scenario, keys)])
-            case ScenarioEnded(result) if result.of_scenario != DRILL_NAME:  # the drill's own verdict includes its load
+                self._add_all([late_phantoms_reason(scenario, keys)])
+            case ScenarioEnded(result) if (
+                result.catalogue_name != DRILL_NAME
+            ):  # the drill's own verdict includes its load
                 if len(result.repeats) > 1:
                     for reason in self._repeated:
                         self._reasons.pop(reason, None)
                 self._repeated = [
                     ExitReason(one.code, f"{result.name}: {one.text}")
-                    for one in (of_trial(result) if event.trial else verdict_of(result).reasons)
-                    if one.code not in _ON_THEIR_OWN
+                    for one in (trial_reasons(result) if event.trial else verdict_of(result).reasons)
+                    if one.code not in _IGNORED_VERDICT_CODES
                 ]
-                self._note(self._repeated)
+                self._add_all(self._repeated)
             case SeriesEnded(series) if series.capacity is not None:
-                self._note(one for one in of_capacity(series, series.capacity) if one.code)
+                self._add_all(one for one in capacity_reasons(series, series.capacity) if one.code)
             case DrillEnded():
-                self._note(ExitReason(one.code, one.text) for one in event.reasons if one.code not in _ON_THEIR_OWN)
+                self._add_all(
+                    ExitReason(one.code, one.text) for one in event.reasons if one.code not in _IGNORED_VERDICT_CODES
+                )
             case NoticeGiven(calls_for=code) if code:
-                self._note([ExitReason(code, event.text)])
+                self._add_all([ExitReason(code, event.text)])
             case _:
                 pass
 
-    def _note(self, reasons: Iterable[ExitReason]) -> None:
+    def _add_all(self, reasons: Iterable[ExitReason]) -> None:
         for reason in reasons:
             self._reasons.setdefault(reason, False)
 

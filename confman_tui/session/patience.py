@@ -8,14 +8,14 @@ from typing import Any
 
 from confman_tui.core.clock import Clock
 
-STALLED_S = 10.0
+STALL_TIMEOUT_S = 10.0
 """How long the cleanup may stall after the user has quit; longer than an election takes."""
-HURRIED_S = 0.8
+HURRIED_STALL_TIMEOUT_S = 0.8
 """How long the cleanup may stall if the user quits during it."""
-LOOK_S = 0.1
+CHECK_INTERVAL_S = 0.1
 
 
-class Patience:
+class ShutdownDeadline:
     """Runs cleanup work and cancels it when it stalls or takes too long. Used on the session's loop."""
 
     def __init__(self, clock: Clock) -> None:
@@ -25,7 +25,7 @@ class Patience:
         self._progressed_at = clock()
         self._hurried_at: float | None = None
 
-    def progressed(self) -> None:
+    def note_progress(self) -> None:
         self._progressed_at = self._clock()
 
     def hurry(self) -> None:
@@ -33,7 +33,7 @@ class Patience:
         self._hurried_at = self._clock()
         self.hurried.set()
 
-    async def while_it_gets_on(self, work: Coroutine[Any, Any, object], within_s: float, *, asked: bool) -> str:
+    async def run_until_stalled(self, work: Coroutine[Any, Any, object], within_s: float, *, interrupted: bool) -> str:
         """Run ``work`` for at most ``within_s``; if the user has quit, only while it calls `note_progress`.
 
         Returns why the work was cancelled, or "" if it finished. Its errors are raised.
@@ -41,17 +41,17 @@ class Patience:
         began = self._clock()
         task = asyncio.create_task(work)
         try:
-            while not (await asyncio.wait({task}, timeout=LOOK_S))[0]:
+            while not (await asyncio.wait({task}, timeout=CHECK_INTERVAL_S))[0]:
                 now = self._clock()
                 if now - began >= within_s:
                     return f"not done within {within_s:g} s"
                 still_since = max(began, self._progressed_at)
-                if self._hurried_at is not None and now - max(still_since, self._hurried_at) >= HURRIED_S:
+                if self._hurried_at is not None and now - max(still_since, self._hurried_at) >= HURRIED_STALL_TIMEOUT_S:
                     return "stopped"
-                if asked and now - still_since >= STALLED_S:
-                    return f"no answer for {STALLED_S:g} s"
+                if interrupted and now - still_since >= STALL_TIMEOUT_S:
+                    return f"no answer for {STALL_TIMEOUT_S:g} s"
             await task
             return ""
         finally:
             task.cancel()
-            await asyncio.wait({task}, timeout=LOOK_S)
+            await asyncio.wait({task}, timeout=CHECK_INTERVAL_S)

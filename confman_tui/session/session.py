@@ -13,25 +13,25 @@ from functools import partial
 from typing import Any
 
 from confman_tui.clients.addresses import port_of
-from confman_tui.clients.api import NotConfmanError
+from confman_tui.clients.api import UnknownSystemError
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.clock import Clock, now
-from confman_tui.core.errors import EXIT_LEFT, ClusterError
+from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.files.output_folder import check_writable
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series
-from confman_tui.results.thresholds.asked import chosen_of, every_run, workload_of
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.thresholds.asked import planned_scenarios, runnable_names, workload_of
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.session.exit_reasons import ExitReasons
-from confman_tui.session.patience import Patience
-from confman_tui.session.saving.amending import amend
+from confman_tui.session.patience import ShutdownDeadline
+from confman_tui.session.saving.amending import add_late_phantoms
 from confman_tui.session.saving.late_writes import LateCheck
-from confman_tui.session.saving.run_keeping import RunKeeping
+from confman_tui.session.saving.run_keeping import RunSaver
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.target.connect_errors import environment_hint
-from confman_tui.session.target.connection import Connection, MakeDemo, start_demo
+from confman_tui.session.target.connection import ClusterConnection, MakeDemo, start_demo
 from confman_tui.session.target.data_hashes import compare_again, with_data_compared
 from confman_tui.session.target.identify import find_cluster
 from confman_tui.session.target.one_cluster import refuse_contradictions
@@ -45,12 +45,12 @@ from confman_tui.systems.signs import signs_of
 
 STOP_WITHIN_S = 3.5
 """How long to wait for requests in flight at a stop: slightly longer than their timeouts."""
-IN_FLIGHT_S = 0.7
+STOP_ON_QUIT_WITHIN_S = 0.7
 """Shorter when the program ends, because the outcome of the requests no longer matters."""
 CLEAN_KEY_BY_KEY_WITHIN_S = 86_400.0
 """Deleting keys one by one takes as long as writing them did. It still ends if the cluster stalls."""
 CLEAN_WITHIN_S = 60.0
-PROBE_ENDS_S = 0.7
+STOP_PROBE_ON_QUIT_WITHIN_S = 0.7
 
 
 class Session:
@@ -75,10 +75,10 @@ class Session:
         self.clock = clock
         self.interactive = interactive
         self.engine = Engine()
-        self.connection: Connection | None = None
+        self.connection: ClusterConnection | None = None
         """None until a cluster is found."""
         self.run: ScenarioRun | None = None
-        self.stop_asked = asyncio.Event()
+        self.stop_requested = asyncio.Event()
         """Set when the present activity must end. After `interrupt` it stays set."""
         self.stop_verifying = asyncio.Event()
         """Set when verification must end: a stopped run is still verified, until the next stop."""
@@ -88,40 +88,40 @@ class Session:
         """Whether a cluster was found, and its credentials accepted."""
         self.results: tuple[ScenarioResult, ...] = ()
         """Results of finished scenarios, the latest of each name."""
-        self.series: tuple[Series, ...] = ()
+        self.series: tuple[RunSeries, ...] = ()
         self.drill: DrillEnded | None = None
         self.drill_load: ScenarioResult | None = None
         self.leaving = asyncio.Event()
         """Set only by `interrupt`, when the user quits."""
-        self.late: LateCheck | None = None
-        self.keeping = RunKeeping(self)
+        self.late_check: LateCheck | None = None
+        self.saver = RunSaver(self)
         self.confirmed_bytes = 0
         """How many bytes the user has agreed to seed into each node."""
         self._make_demo = make_demo
         self._worker_wait = WorkerWait(self.engine, self.emit, clock)
         self._loop: asyncio.AbstractEventLoop | None = None
         self._closed = False
-        self._compared: Connection | None = None
-        self._patience = Patience(clock)
+        self._hashes_compared_on: ClusterConnection | None = None
+        self._shutdown_deadline = ShutdownDeadline(clock)
 
     # -- used by everything that works on the session
 
     def emit(self, event: Event) -> None:
         """Send an event to the front end, and note its effect on the exit code."""
         if isinstance(event, ProgressMade | PhaseChanged):
-            self._patience.progressed()
+            self._shutdown_deadline.note_progress()
         self.exit_reasons.take(event)
         self.show(event)
 
     def show(self, event: Event) -> None:
         """Send an event to the front end, and record it."""
         if self.run is not None:
-            self.run.take(event)
+            self.run.record_event(event)
         self._sink(event)
-        self.keeping.take(event)
+        self.saver.record_event(event)
 
     @property
-    def cluster(self) -> Connection:
+    def cluster(self) -> ClusterConnection:
         """The cluster in use; raises ClusterError before one is found."""
         if self.connection is None:
             raise ClusterError("no cluster is open yet")
@@ -130,7 +130,7 @@ class Session:
     @property
     def chosen_workloads(self) -> tuple[Workload, ...]:
         """The workloads of the scenarios that may run; in the TUI, the user can start any."""
-        names = every_run(self.settings) if self.interactive else chosen_of(self.settings)
+        names = runnable_names(self.settings) if self.interactive else planned_scenarios(self.settings)
         return tuple(workload_of(self.settings, name) for name in names)
 
     @property
@@ -140,10 +140,10 @@ class Session:
     def begin_activity(self) -> None:
         """Reset an earlier stop for a new activity, unless the program is ending."""
         if not self.interrupted:
-            self.stop_asked.clear()
+            self.stop_requested.clear()
 
     def stopping(self) -> bool:
-        return self.stop_asked.is_set()
+        return self.stop_requested.is_set()
 
     def set_run(self, run: ScenarioRun | None) -> None:
         """Set the current run, which stops, rate changes and incidents refer to."""
@@ -152,17 +152,17 @@ class Session:
         if run is not None and not self.interrupted:
             self.stop_verifying.clear()
 
-    def keep_result(self, result: ScenarioResult) -> None:
+    def store_result(self, result: ScenarioResult) -> None:
         """Store a scenario's result (not a series step's), replacing that of its earlier repeats."""
-        self.results = (*(held for held in self.results if held.name != result.name), result)
+        self.results = (*(connection for connection in self.results if connection.name != result.name), result)
 
     def phase(self, phase: Phase, detail: str = "") -> None:
         self.emit(PhaseChanged(phase, self.clock(), detail))
 
-    def notice(self, text: str, level: Level = Level.INFO, *, calls_for: int = 0) -> None:
-        self.emit(NoticeGiven(level, text, self.clock(), calls_for))
+    def notice(self, text: str, level: Level = Level.INFO, *, exit_code: int = 0) -> None:
+        self.emit(NoticeGiven(level, text, self.clock(), exit_code))
 
-    def rest(self) -> None:
+    def report_idle(self) -> None:
         if not self.interrupted:
             self.phase(Phase.IDLE)
 
@@ -186,12 +186,12 @@ class Session:
         self.begin_activity()
         if self.is_open:  # only the data was missing, which the user has confirmed now
             await self.seed_if_needed()
-            self.rest()
+            self.report_idle()
             return
         if not self.interactive:
             self.check_volume()
         check_writable(self.settings.output_dir)
-        await self.keeping.look_around()
+        await self.saver.collect_environment()
         try:
             cluster = await self.connect(demo=demo or self.settings.demo)
         except StoppedError:
@@ -215,7 +215,7 @@ class Session:
             self._stopped_before_open()
             return
         with contextlib.suppress(StoppedError):
-            await unless_stopped(cluster.dataset.announce_leftovers(), self.stop_asked)
+            await unless_stopped(cluster.dataset.announce_leftovers(), self.stop_requested)
         if seeds_now and not self.stopping():
             try:
                 await self.seed()
@@ -225,14 +225,14 @@ class Session:
         elif self.interactive and not (seeds_now or self.settings.read_only):
             self.notice("nothing is written to this cluster until you start a scenario")
         self.is_open = True
-        self.rest()
+        self.report_idle()
 
     async def _begin_writing(self) -> bool:
         """Reserve the tier and start the write probe, unless that has been done. False after a stop."""
         dataset = self.cluster.dataset
         if not (dataset.claimed or self.settings.read_only):
             try:
-                await unless_stopped(dataset.claim(), self.stop_asked)
+                await unless_stopped(dataset.claim(), self.stop_requested)
             except StoppedError:
                 return False
             self.cluster.monitor.observer.start_probe()
@@ -245,19 +245,19 @@ class Session:
             raise ClusterError("stopped while looking for the cluster")
         return self.stopping()
 
-    async def connect(self, *, demo: bool = False) -> Connection:
+    async def connect(self, *, demo: bool = False) -> ClusterConnection:
         """Find or start the cluster and wait for its leader, without writing. Returns at once after a stop. Raises as
         `open` does, and StoppedError if it was stopped before the system was identified."""
         with environment_hint(self.settings):
             return await self._connect(demo=demo)
 
-    async def _connect(self, *, demo: bool) -> Connection:
+    async def _connect(self, *, demo: bool) -> ClusterConnection:
         await self._leave_cluster()
         settings, processes = self.settings, None
         if demo:
             count, how = settings.demo_nodes, "with fsync" if settings.demo_fsync else "without fsync"
             self.phase(Phase.STARTING, f"{count} demo node{'s' if count > 1 else ''}, {how}, {settings.demo_timing}")
-            processes = await start_demo(self._make_demo, settings, self.stop_asked)
+            processes = await start_demo(self._make_demo, settings, self.stop_requested)
             try:
                 found = await find_cluster(settings, processes.urls)
             except BaseException:
@@ -268,17 +268,17 @@ class Session:
                 ports = ", ".join(node.rpartition(":")[2] for node in found.nodes)
                 self.notice(f"the usual ports are taken, so the demo cluster listens on {ports}")
         else:
-            found = await unless_stopped(find_cluster(settings), self.stop_asked, 0.0)
+            found = await unless_stopped(find_cluster(settings), self.stop_requested, 0.0)
         self._start_engine()
         self.phase(Phase.FINDING, ", ".join(found.nodes))
-        cluster = self.connection = Connection(
-            settings, found, processes, self.engine, self.emit, self.stop_asked, self.clock, self.ending
+        cluster = self.connection = ClusterConnection(
+            settings, found, processes, self.engine, self.emit, self.stop_requested, self.clock, self.ending
         )
-        self.late = LateCheck(cluster, self.emit, partial(amend, self), self.leaving, self.clock)
-        cluster.dataset.before_removing = self.late.before_removal
+        self.late_check = LateCheck(cluster, self.emit, partial(add_late_phantoms, self), self.leaving, self.clock)
+        cluster.dataset.before_removing = self.late_check.before_removal
         try:
             await cluster.begin()
-        except NotConfmanError:
+        except UnknownSystemError:
             # Nodes that were down while they were asked what they are may have come up as another system.
             if not found.assumed or (await find_cluster(settings)).assumed:
                 raise
@@ -296,10 +296,10 @@ class Session:
         if len(set(cluster.monitor.health.tracker.agreement.hashes.values())) > 1 and not self.stopping():
             await compare_again(cluster)  # a member may have been replaced since
             health = cluster.monitor.health.refresh(cluster.monitor.view)
-        elif self._compared is not cluster and not self.stopping():
-            health = await with_data_compared(cluster, health, asked=False)
+        elif self._hashes_compared_on is not cluster and not self.stopping():
+            health = await with_data_compared(cluster, health, requested=False)
         refuse_contradictions(health)
-        self._compared = cluster
+        self._hashes_compared_on = cluster
 
     def _start_engine(self) -> None:
         self._loop = asyncio.get_running_loop()
@@ -317,9 +317,9 @@ class Session:
         """Wait for the workers, or until a stop. Raises WorkerError if one can't be started or too few join."""
         plan = worker_plan(self.settings)
         if plan.size:
-            self.cluster.monitor.book.stream.settle_s = SETTLE_S
+            self.cluster.monitor.recorder.stream.settle_s = SETTLE_S
         try:
-            await self._worker_wait.wait_for_workers(plan, self.stop_asked)
+            await self._worker_wait.wait_for_workers(plan, self.stop_requested)
         except WorkerError:
             if not self.stopping():
                 raise
@@ -336,7 +336,9 @@ class Session:
         if self.settings.read_only:
             self.phase(Phase.SEEDING, f"keys of {', '.join(dataset.namespaces)}")
         else:
-            self.phase(Phase.SEEDING, f"tier {dataset.tier.name}, {Volume(dataset.tier.keys, dataset.usual_bytes)}")
+            self.phase(
+                Phase.SEEDING, f"tier {dataset.tier.name}, {Volume(dataset.tier.keys, dataset.default_value_bytes)}"
+            )
         if await self._begin_writing():
             await dataset.seed()
 
@@ -349,11 +351,11 @@ class Session:
 
     def stop(self) -> None:
         """Stop the current activity; a stopped run is still verified, unless it is stopped again."""
-        self.stop_asked.set()
+        self.stop_requested.set()
         if self.run is not None and self.run.outcome is None:
             in_flight = self.engine.health().in_flight
             self.phase(Phase.STOPPING, f"{in_flight} request{'s' if in_flight != 1 else ''} in flight")
-            self.engine.stop_run(within_s=IN_FLIGHT_S if self.interrupted else None)
+            self.engine.stop_run(within_s=STOP_ON_QUIT_WITHIN_S if self.interrupted else None)
         else:
             self.stop_verifying.set()
 
@@ -361,20 +363,20 @@ class Session:
         """Stop for good, because the program is ending. Only the cleanup goes on, as long as it makes progress."""
         self.ending.set()
         if self._closed:
-            self._patience.hurry()
+            self._shutdown_deadline.hurry()
         self.leaving.set()
         self.stop_verifying.set()
         self.stop()
 
-    def leave_behind(self) -> str:
+    def leftover_data_text(self) -> str:
         """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""
-        held = self.connection
-        if held is None or not held.dataset.dirty or held.data_is_temporary:
+        connection = self.connection
+        if connection is None or not connection.dataset.dirty or connection.data_is_temporary:
             return ""
-        if not held.system.facts.lists_keys:
+        if not connection.system.facts.lists_keys:
             return "keys that begin with bench- stay on the cluster; remove them with the system's own tools"
         return (
-            f"{len(held.dataset.namespaces)} namespaces bench-{held.dataset.tier.name}-… stay on the cluster; "
+            f"{len(connection.dataset.namespaces)} namespaces bench-{connection.dataset.tier.name}-… stay on the cluster; "
             "`confman-tui clean` removes them"
         )
 
@@ -383,38 +385,42 @@ class Session:
         if self._closed:
             return
         self._closed = True
-        asked = self.interrupted
+        interrupted = self.interrupted
         self.ending.set()
-        self.stop_asked.set()
+        self.stop_requested.set()
         try:
             if self.connection is not None:
                 self.connection.incidents.injector.resume_all()
                 with contextlib.suppress(StoppedError):
-                    await unless_stopped(self.read_late(), self.ending if asked else self._patience.hurried)
+                    await unless_stopped(
+                        self.check_late_writes(), self.ending if interrupted else self._shutdown_deadline.hurried
+                    )
                 with contextlib.suppress(StoppedError):
                     await unless_stopped(
-                        self.connection.monitor.observer.stop_probe(PROBE_ENDS_S if asked else None),
-                        self._patience.hurried,
+                        self.connection.monitor.observer.stop_probe(
+                            STOP_PROBE_ON_QUIT_WITHIN_S if interrupted else None
+                        ),
+                        self._shutdown_deadline.hurried,
                         0.0,
                     )
-                await self._clean_up(self.connection, within_s, asked=asked)
+                await self._clean_up(self.connection, within_s, interrupted=interrupted)
         finally:
             await self._leave_cluster()
             await asyncio.to_thread(self.engine.close, STOP_WITHIN_S)
-            self.keeping.close()
+            self.saver.close()
             self.is_open = False
 
-    async def read_late(self) -> None:
+    async def check_late_writes(self) -> None:
         """Re-read all rejected writes before the data is removed, and add late phantoms to the results and files."""
-        if self.late is not None:
-            await self.late.at_end(self.settings.late_s)
+        if self.late_check is not None:
+            await self.late_check.at_end(self.settings.late_s)
 
-    async def _clean_up(self, cluster: Connection, within_s: float, *, asked: bool) -> None:
+    async def _clean_up(self, cluster: ClusterConnection, within_s: float, *, interrupted: bool) -> None:
         dataset = cluster.dataset
         if not dataset.dirty:
             return
         if self.settings.no_cleanup:
-            await self._patience.while_it_gets_on(dataset.release(), within_s, asked=asked)
+            await self._shutdown_deadline.run_until_stalled(dataset.release(), within_s, interrupted=interrupted)
             self.notice(f"the data stays on the cluster, as asked: {len(dataset.namespaces)} namespaces")
             return
         if cluster.data_is_temporary:
@@ -423,19 +429,21 @@ class Session:
         if cluster.client.key_by_key:
             within_s = CLEAN_KEY_BY_KEY_WITHIN_S
         try:
-            why = await self._patience.while_it_gets_on(dataset.clean(), within_s, asked=asked)
+            why = await self._shutdown_deadline.run_until_stalled(dataset.clean(), within_s, interrupted=interrupted)
         except ClusterError as error:
             why = str(error)
         if why:
-            self.notice(f"cleaning failed ({why}): {self.leave_behind()}", Level.ERROR, calls_for=EXIT_LEFT)
+            self.notice(
+                f"cleaning failed ({why}): {self.leftover_data_text()}", Level.ERROR, exit_code=EXIT_DATA_LEFT_BEHIND
+            )
 
     async def _leave_cluster(self) -> None:
-        held, self.connection = self.connection, None
-        if held is not None:
-            await held.leave()
+        connection, self.connection = self.connection, None
+        if connection is not None:
+            await connection.close()
 
     def abandon(self) -> None:
         """Resume paused nodes and end the demo cluster at once, without cleanup. Thread-safe."""
-        held = self.connection
-        if held is not None:
-            held.abandon()
+        connection = self.connection
+        if connection is not None:
+            connection.abandon()

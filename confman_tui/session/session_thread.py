@@ -21,12 +21,12 @@ from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.session.events import Phase, PhaseChanged, Sink
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import changes
-from confman_tui.session.running.activities import BY_PERSON, Activities, Activity
+from confman_tui.session.running.activities import BY_USER, Activities, Activity
 from confman_tui.session.running.capacity_search import run_capacity
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session
-from confman_tui.session.target.connection import Connection, MakeDemo
+from confman_tui.session.target.connection import ClusterConnection, MakeDemo
 from confman_tui.session.target.data_hashes import show_comparison
 from confman_tui.session.watch.watching import session_for
 from confman_tui.settings import Settings
@@ -124,14 +124,14 @@ class SessionThread:
 
     def drill(self, kind: str, rounds: int) -> None:
         def work(session: Session) -> Coroutine[Any, Any, object]:
-            changes.plan_drill(session, kind, rounds)
+            changes.set_drill_options(session, kind, rounds)
             return run_drill(session)
 
         self._post(Activities.begin, Activity("the drill", work))
 
     def sweep(self, sizes: tuple[int, ...]) -> None:
         def work(session: Session) -> Coroutine[Any, Any, object]:
-            changes.plan_sweep(session, sizes)
+            changes.set_sweep_sizes(session, sizes)
             return run_sweep(session)
 
         self._post(Activities.begin, Activity("the sweep", work))
@@ -142,15 +142,15 @@ class SessionThread:
         search = partial(run_capacity, name=scenario, thresholds=thresholds, step_s=step_s, max_rate=max_rate)
         self._post(Activities.begin, Activity("the capacity search", search))
 
-    def put_back(self) -> None:
-        self._post(Activities.begin, Activity("resetting the data", changes.put_back, preparing=True))
+    def reset_data(self) -> None:
+        self._post(Activities.begin, Activity("resetting the data", changes.reset_data, preparing=True))
 
     def choose_tier(self, tier: str) -> None:
         name = f"changing to tier {tier}"
         self._post(Activities.begin, Activity(name, lambda session: changes.choose_tier(session, tier), preparing=True))
 
-    def seed_after_all(self, volume: Volume) -> None:
-        self._post(Activities.seed_after_all, volume)
+    def confirm_seeding(self, volume: Volume) -> None:
+        self._post(Activities.confirm_seeding, volume)
 
     def remove_leftovers(self) -> None:
         self._post(Activities.begin, Activity("removing leftovers", changes.remove_leftovers))
@@ -207,18 +207,18 @@ class SessionThread:
         self._post(Activities.cause_fault, kind, node, not warned, peer)
 
     def revive(self) -> None:
-        self._post(Activities.do_at_once, lambda session: session.cluster.incidents.tracker.revive(by=BY_PERSON))
+        self._post(Activities.do_at_once, lambda session: session.cluster.incidents.tracker.revive(by=BY_USER))
 
     # -- commands: on the caller's thread
 
     @property
-    def _connection(self) -> Connection | None:
+    def _connection(self) -> ClusterConnection | None:
         return self._session.connection if self._session is not None else None
 
-    def note_screen_lag(self, seconds: float) -> None:
+    def report_tui_lag(self, seconds: float) -> None:
         cluster = self._connection
         if cluster is not None:
-            cluster.watch.note_screen_lag(seconds)
+            cluster.generator_monitor.report_tui_lag(seconds)
 
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
         plan = self._injector().preview(kind, node, peer)
@@ -234,8 +234,8 @@ class SessionThread:
             raise FaultRefusedError("no cluster is open yet")
         return cluster.incidents.injector
 
-    def leave_behind(self) -> str:
-        return self._session.leave_behind() if self._session is not None else ""
+    def leftover_data_text(self) -> str:
+        return self._session.leftover_data_text() if self._session is not None else ""
 
     # -- commands: the end
 

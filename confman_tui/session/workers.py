@@ -13,7 +13,7 @@ from confman_tui.load.workers.plan import WaitProgress, WorkerPlan
 from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.settings import Settings, worker_token
 
-REPORT_S = 0.5
+PROGRESS_INTERVAL_S = 0.5
 SETTLE_S = 0.2
 """How long the stream of writes waits for late reports from workers, which collect writes for 20 ms and may be slow on
 a busy machine. Shorter than the waits at the end of a run and of a drill's round."""
@@ -25,19 +25,19 @@ def worker_plan(settings: Settings) -> WorkerPlan:
         settings.expect_workers,
         settings.master_bind,
         settings.wait_s,
-        settings.worker_token or worker_token.of_this_program(),
+        settings.worker_token or worker_token.generated_token(),
     )
 
 
-def invitation(plan: WorkerPlan, address: str) -> str:
+def join_command_text(plan: WorkerPlan, address: str) -> str:
     """Return the command by which workers join. A token that the user set is left out, to keep it out of CI logs."""
     command = f"confman-tui worker --master {address}"
-    if plan.token == worker_token.of_this_program():
+    if plan.token == worker_token.generated_token():
         return f"workers join: {worker_token.VARIABLE}={plan.token} {command}"
     return f"workers join: {command} (with {worker_token.VARIABLE} as it is set here)"
 
 
-def open_bind(plan: WorkerPlan) -> str:
+def public_bind_warning(plan: WorkerPlan) -> str:
     """Return a warning if other machines can reach the workers' port; empty for loopback."""
     host, _port = plan.bind
     if is_loopback(f"http://[{host}]:1" if ":" in host else f"http://{host}:1"):
@@ -86,12 +86,12 @@ class WorkerWait:
             self._emit(
                 PhaseChanged(Phase.GATHERING, at, f"{progress.wanted} worker{'s' if progress.wanted > 1 else ''}")
             )
-            self._reported_at = at - REPORT_S
+            self._reported_at = at - PROGRESS_INTERVAL_S
         if plan.remote and progress.address != self._announced:
             self._announced = progress.address
-            if warning := open_bind(plan):
+            if warning := public_bind_warning(plan):
                 self._emit(NoticeGiven(Level.WARNING, warning, at))
-            self._emit(NoticeGiven(Level.INFO, invitation(plan, progress.address), at))
-        if at - self._reported_at >= REPORT_S:
+            self._emit(NoticeGiven(Level.INFO, join_command_text(plan, progress.address), at))
+        if at - self._reported_at >= PROGRESS_INTERVAL_S:
             self._reported_at = at
             self._emit(ProgressMade(Phase.GATHERING, progress.present, progress.wanted, 0.0, progress.left_s))

@@ -2,7 +2,7 @@
 
 from confman_tui.settings.options import Settings
 from confman_tui.settings.origins import Origin, Rank
-from confman_tui.settings.resolution import Resolved, check_keys, from_fields, resolve
+from confman_tui.settings.resolution import ResolvedSettings, check_keys, from_fields, resolve
 from confman_tui.settings.values import Verify
 
-__all__ = ["Origin", "Rank", "Resolved", "Settings", "Verify", "check_keys", "from_fields", "resolve"]
+__all__ = ["Origin", "Rank", "ResolvedSettings", "Settings", "Verify", "check_keys", "from_fields", "resolve"]

@@ -13,7 +13,7 @@ from confman_tui.settings.origins import Origin, Rank
 from confman_tui.settings.values.typed import tidy
 from confman_tui.systems import SYSTEMS
 
-_SETTING_OF = {
+_SETTING_BY_VARIABLE = {
     "etcd": {
         "ETCDCTL_ENDPOINTS": "nodes",
         "ETCDCTL_CACERT": "ca-file",
@@ -50,7 +50,7 @@ _UNSUPPORTED = {
 
 
 def variables_set(environ: Mapping[str, str]) -> list[str]:
-    return [name for table in _SETTING_OF.values() for name in table if environ.get(name)]
+    return [name for table in _SETTING_BY_VARIABLE.values() for name in table if environ.get(name)]
 
 
 def read(environ: Mapping[str, str], system: str, flags: Mapping[str, Origin] | None = None) -> dict[str, Origin]:
@@ -59,29 +59,36 @@ def read(environ: Mapping[str, str], system: str, flags: Mapping[str, Origin] | 
     ``auto`` means the only system that has variables set. The variables' TLS switch also applies to endpoints in
     ``flags``. Raise UsageError if none are set, both systems' are, or one can't be used.
     """
-    system, flags = _system(environ, system), flags or {}
+    system, flags = _choose_system(environ, system), flags or {}
     for name, instead in _UNSUPPORTED[system].items():
         if environ.get(name, "") not in ("", "default"):
             raise UsageError(f"--from-env: {name} is not supported; unset it and {instead}")
     found = {
         "system": ("--from-env", system),
         "nodes": ("--from-env", f"127.0.0.1:{SYSTEMS[system].facts.ports[0]}"),
-        **{setting: (name, environ[name]) for name, setting in _SETTING_OF[system].items() if environ.get(name)},
+        **{
+            setting: (name, environ[name])
+            for name, setting in _SETTING_BY_VARIABLE[system].items()
+            if environ.get(name)
+        },
     }
     if system == "etcd":
-        tls = not _switch(environ, "ETCDCTL_INSECURE_TRANSPORT", default=True)
+        tls = not _boolean_variable(environ, "ETCDCTL_INSECURE_TRANSPORT", default=True)
         if "insecure" in found:
-            found["insecure"] = (found["insecure"][0], str(_switch(environ, found["insecure"][0], default=False)))
+            found["insecure"] = (
+                found["insecure"][0],
+                str(_boolean_variable(environ, found["insecure"][0], default=False)),
+            )
         user, colon, password = environ.get("ETCDCTL_USER", "").partition(":")
         if colon:
             # Split even beside ETCDCTL_PASSWORD: the user's name is shown and saved.
             found = {"password": ("ETCDCTL_USER", password), **found, "user": ("ETCDCTL_USER", user)}
     else:
-        tls = _switch(environ, "CONSUL_HTTP_SSL", default=False)
-        if not _switch(environ, "CONSUL_HTTP_SSL_VERIFY", default=True):
+        tls = _boolean_variable(environ, "CONSUL_HTTP_SSL", default=False)
+        if not _boolean_variable(environ, "CONSUL_HTTP_SSL_VERIFY", default=True):
             found["insecure"] = ("CONSUL_HTTP_SSL_VERIFY", "true")
         if path := environ.get("CONSUL_HTTP_TOKEN_FILE"):
-            found["api-key"] = ("CONSUL_HTTP_TOKEN_FILE", _token(path))
+            found["api-key"] = ("CONSUL_HTTP_TOKEN_FILE", _read_token_file(path))
     if "host" in flags:
         del found["nodes"]
     origins = {setting: Origin(Rank.CHOSEN, where, text) for setting, (where, text) in found.items()} | dict(flags)
@@ -101,20 +108,20 @@ def _with_scheme(addresses: str, system: str, *, tls: bool) -> str:
     return ",".join(part if "://" in part or not part else scheme + part for part in bare)
 
 
-def _system(environ: Mapping[str, str], named: str) -> str:
-    if named in SYSTEMS and named not in _SETTING_OF:
+def _choose_system(environ: Mapping[str, str], named: str) -> str:
+    if named in SYSTEMS and named not in _SETTING_BY_VARIABLE:
         raise UsageError(f"--from-env reads the variables of etcdctl or consul, so it does not go with {named}")
-    candidates = [named] if named in _SETTING_OF else list(_SETTING_OF)
-    present = [system for system in candidates if any(map(environ.get, _SETTING_OF[system]))]
+    candidates = [named] if named in _SETTING_BY_VARIABLE else list(_SETTING_BY_VARIABLE)
+    present = [system for system in candidates if any(map(environ.get, _SETTING_BY_VARIABLE[system]))]
     if not present:
-        examples = " or ".join(next(iter(_SETTING_OF[system])) for system in candidates)
+        examples = " or ".join(next(iter(_SETTING_BY_VARIABLE[system])) for system in candidates)
         raise UsageError(f"--from-env: no endpoints or credentials are set; export {examples}")
     if len(present) > 1:
         raise UsageError("--from-env: both ETCDCTL_* and CONSUL_* are set; add --system etcd or --system consul")
     return present[0]
 
 
-def _switch(environ: Mapping[str, str], name: str, *, default: bool) -> bool:
+def _boolean_variable(environ: Mapping[str, str], name: str, *, default: bool) -> bool:
     text = environ.get(name, "")
     try:
         return values.boolean({"t": "true", "f": "false"}.get(text.lower(), text)) if text else default
@@ -122,7 +129,7 @@ def _switch(environ: Mapping[str, str], name: str, *, default: bool) -> bool:
         raise UsageError(f"{name}: {error}") from None
 
 
-def _token(path: str) -> str:
+def _read_token_file(path: str) -> str:
     try:
         return settings_file.read_text(Path(path.strip()))
     except (OSError, ValueError, UsageError) as error:

@@ -14,12 +14,12 @@ from confman_tui.core.errors import UsageError
 from confman_tui.core.streams import write_result
 from confman_tui.settings.options import BY_NAME, SETTINGS
 from confman_tui.settings.resolution import Flags
-from confman_tui.settings.setting import BENCH, PROGRAM, SUBCOMMANDS, WORDS, Setting
+from confman_tui.settings.setting import ARGUMENT_USAGE, BENCH, PROGRAM, SUBCOMMANDS, Setting
 from confman_tui.settings.values import boolean, closest
 
 
 @dataclass(frozen=True, slots=True)
-class Parsed:
+class ParsedCommandLine:
     """A parsed command line."""
 
     command: str
@@ -53,10 +53,10 @@ _COMMAND_LINE = click.Command(
     add_help_option=False,
 )
 
-_GENERAL = ("--help", "--help-all", "--help-keys", "--help-thresholds", "--version")
+_NON_SETTING_FLAGS = ("--help", "--help-all", "--help-keys", "--help-thresholds", "--version")
 
 
-_ELSEWHERE = {
+_FLAG_SYNONYMS = {
     **dict.fromkeys(("time", "run-time", "length", "period"), "duration"),
     **dict.fromkeys(("clients", "concurrency", "connections", "threads", "vus"), "users"),
     **dict.fromkeys(("qps", "rps", "throughput", "spawn-rate"), "rate"),
@@ -66,20 +66,20 @@ _ELSEWHERE = {
 """What other load generators call a flag, for a hint."""
 
 
-def parse(argv: Sequence[str]) -> Parsed:
+def parse(argv: Sequence[str]) -> ParsedCommandLine:
     """Parse the command line, or raise UsageError, whose message never repeats a value.
 
     ``--help``, ``--help-all`` and ``--version`` print to stdout and raise SystemExit(0).
     """
-    argv, off = _switched(argv)
+    argv, off = _expand_switch_values(argv)
     try:
         context = _COMMAND_LINE.make_context(PROGRAM, list(argv))
     except click.NoSuchOption as error:
-        raise UsageError(_unknown_flag(error.option_name, argv)) from None
+        raise UsageError(_unknown_flag_message(error.option_name, argv)) from None
     except click.BadOptionUsage as error:
-        raise UsageError(_wrong_value(error.option_name)) from None
+        raise UsageError(_wrong_value_message(error.option_name)) from None
     flags = {**_flags(context), **dict.fromkeys(off, False)}
-    command, *words = _command(context.params["words"])
+    command, *words = _command_and_arguments(context.params["words"])
     if context.params["version"]:
         write_result(f"{PROGRAM} {__version__}")
         raise SystemExit(0)
@@ -91,18 +91,18 @@ def parse(argv: Sequence[str]) -> Parsed:
     if context.params["help_keys"]:
         # Only the screen's package knows the keys. Settings are not read: the user may ask because the table [keys] is
         # wrong.
-        return Parsed(command, {}, help_keys=True)
+        return ParsedCommandLine(command, {}, help_keys=True)
     if context.params["help_thresholds"]:
-        return Parsed(command, {}, help_thresholds=True)
+        return ParsedCommandLine(command, {}, help_thresholds=True)
     for name in flags:
         takers = BY_NAME[name].commands
         if command not in takers:
-            owners = " and ".join(_called(owner) for owner in (BENCH, *SUBCOMMANDS) if owner in takers)
-            raise UsageError(f"--{name} can't be used with {_called(command)}; it belongs to {owners}")
-    return Parsed(command, flags, words=tuple(words))
+            owners = " and ".join(_command_display_name(owner) for owner in (BENCH, *SUBCOMMANDS) if owner in takers)
+            raise UsageError(f"--{name} can't be used with {_command_display_name(command)}; it belongs to {owners}")
+    return ParsedCommandLine(command, flags, words=tuple(words))
 
 
-def _switched(argv: Sequence[str]) -> tuple[list[str], list[str]]:
+def _expand_switch_values(argv: Sequence[str]) -> tuple[list[str], list[str]]:
     """Rewrite ``--flag=yes`` as ``--flag``. Return the new arguments and the switches turned off by ``=no``."""
     words, off = list(argv), list[str]()
     end = words.index("--") if "--" in words else len(words)
@@ -131,50 +131,50 @@ def _flags(context: click.Context) -> dict[str, str | bool | Sequence[str]]:
             continue
         # click takes the word after a flag as its value, even if that is the next flag.
         if any(str(text).startswith("--") for text in (value if setting.many else [value])):
-            raise UsageError(_wrong_value(setting.flag))
+            raise UsageError(_wrong_value_message(setting.flag))
         flags[setting.name] = list(value) if setting.many else value
     return flags
 
 
-def _command(words: Sequence[str]) -> Sequence[str]:
+def _command_and_arguments(words: Sequence[str]) -> Sequence[str]:
     if not words:
         return [BENCH]
     words = [words[0].lower() if words[0].lower() in SUBCOMMANDS else words[0], *words[1:]]
-    if words[0] in WORDS:
+    if words[0] in ARGUMENT_USAGE:
         return words
     stray = words[1:] if words[0] in SUBCOMMANDS else words
     if stray:
-        raise UsageError(_stray_word(stray[0]))
+        raise UsageError(_stray_word_message(stray[0]))
     return words
 
 
-def _called(command: str) -> str:
+def _command_display_name(command: str) -> str:
     return PROGRAM if command == BENCH else f"{PROGRAM} {command}"
 
 
-def _unknown_flag(option: str, argv: Sequence[str]) -> str:
+def _unknown_flag_message(option: str, argv: Sequence[str]) -> str:
     # For -demo, click names only -d. What follows a flag is not repeated: it may be an API key.
     word = next((word for word in argv if word.startswith(option)), option).split("=")[0]
     known = BY_NAME.get(word.removeprefix("--"))
     if known is not None and known.env_only:
         return f"{word} is not a flag, because other users can see command lines; set {known.env}"
     name = word.lstrip("-").lower()
-    flags = [*(setting.flag for setting in SETTINGS if not setting.env_only), *_GENERAL]
+    flags = [*(setting.flag for setting in SETTINGS if not setting.env_only), *_NON_SETTING_FLAGS]
     if name in SUBCOMMANDS and not any(flag.startswith(f"--{name}") for flag in flags):
         return f"unknown flag {word}; {name} is a command, so write it without dashes"
-    close = f"--{_ELSEWHERE[name]}" if name in _ELSEWHERE else closest(word, flags)
+    close = f"--{_FLAG_SYNONYMS[name]}" if name in _FLAG_SYNONYMS else closest(word, flags)
     hint = f"did you mean {close}?" if close else f"{PROGRAM} --help lists the flags"
     return f"unknown flag {word[:40]}; {hint}"
 
 
-def _wrong_value(flag: str) -> str:
+def _wrong_value_message(flag: str) -> str:
     setting = BY_NAME.get(flag.removeprefix("--")) or next(
         (one for one in SETTINGS if flag in (one.short, one.alias)), None
     )
     return f"{flag} takes no value" if setting is None or setting.switch else f"{flag} needs a value: {setting.metavar}"
 
 
-def _stray_word(word: str) -> str:
+def _stray_word_message(word: str) -> str:
     """Word the error, repeating the word only if it looks like a command: it may be an API key."""
     allowed = f"the commands are {', '.join(SUBCOMMANDS)}"
     if not re.fullmatch("[a-z][a-z-]{0,15}", word):

@@ -7,9 +7,9 @@ from collections.abc import Iterable
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import scenarios, values
-from confman_tui.settings.demo_timing import settle_demo_timing
-from confman_tui.settings.fault_kinds import LINKS, ROLLING_RESTART, FaultKind
-from confman_tui.settings.fault_means import FLAGS, UNDOING, FaultMeans, names_peer
+from confman_tui.settings.demo_timing import resolve_demo_timing
+from confman_tui.settings.fault_kinds import LINK_FAULTS, ROLLING_RESTART, FaultKind
+from confman_tui.settings.fault_means import FLAGS, REQUIRED_UNDO, FaultMeans, has_peer_placeholder
 from confman_tui.settings.fault_schedule import RandomFaults, parse
 from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
@@ -57,38 +57,38 @@ _FLAGS_OF_A_RUN = (
 
 def make_consistent(draft: Draft) -> None:
     """Set the values that follow from other settings. Raise UsageError for contradictory or missing ones."""
-    _settle_workload(draft)
-    _settle_locustfiles(draft)
-    _settle_capacity(draft)
-    _settle_scenarios(draft)
-    _settle_drill_load(draft)
-    _settle_read_only(draft)
-    _settle_cluster(draft)
-    _settle_schemes(draft)
-    _settle_demo_system(draft)
-    _settle_demo_ports(draft)
-    settle_demo_timing(draft)
+    _resolve_workload(draft)
+    _resolve_locustfiles(draft)
+    _resolve_capacity(draft)
+    _resolve_scenarios(draft)
+    _resolve_drill_load(draft)
+    _resolve_read_only(draft)
+    _resolve_cluster(draft)
+    _add_url_schemes(draft)
+    _resolve_demo_system(draft)
+    _resolve_demo_ports(draft)
+    resolve_demo_timing(draft)
     draft.values["demo_relay"] = _needs_relay(draft)
     draft.values["poll_alert_s"] = min(draft.values["poll_alert_s"], draft.values["poll_s"])
-    _settle_series(draft)
+    _resolve_series(draft)
     given = tuple(dict.fromkeys(draft.values["thresholds"]))
     draft.values["thresholds"] = () if len(given) == 1 and given[0].lower() in values.FALSE else given
-    _settle_seed(draft)
+    _resolve_fault_seed(draft)
     _check_routing(draft)
     if draft.command == BENCH:
         _check_bench(draft)
     _check_flags_that_need_another(draft)
     formats = {REPORT: REPORT_FORMATS, EXPORT: EXPORT_FORMATS}.get(draft.command, ())
-    if draft.typed("format") and (format := draft.values["format"]) not in formats:
+    if draft.given_as_flag("format") and (format := draft.values["format"]) not in formats:
         allowed, other = ", ".join(formats), REPORT if draft.command == EXPORT else EXPORT
         raise UsageError(f"--format: {draft.command} writes {allowed}; {format} is what {other} writes")
 
 
-def _settle_read_only(draft: Draft) -> None:
+def _resolve_read_only(draft: Draft) -> None:
     """Restrict ``--read-only`` to reading scenarios on existing keys, without probes."""
     values = draft.values
     if not values["read_only"]:
-        if draft.typed("namespace"):
+        if draft.given_as_flag("namespace"):
             raise UsageError("--namespace needs --read-only: this program writes only to its own namespaces")
         return
     if draft.command not in (BENCH, CAPACITY):
@@ -96,17 +96,17 @@ def _settle_read_only(draft: Draft) -> None:
         return
     if not values["namespaces"]:
         raise UsageError("--read-only needs --namespace NAME, whose keys are read")
-    _refuse(draft, _WRITING_FLAGS, "--read-only writes nothing, so leave {flag} out")
+    _refuse_flags(draft, _WRITING_FLAGS, "--read-only writes nothing, so leave {flag} out")
     reading = tuple(name for name in scenarios.names() if scenarios.by_name(name).workload.read_only)
     writing = [name for name in values["scenario_names"] if name not in reading]
-    if draft.typed("scenario") and writing:
+    if draft.given_as_flag("scenario") and writing:
         raise UsageError(f"--read-only: {writing[0]} writes; choose from {', '.join(reading)}")
     values["scenario_names"] = tuple(name for name in values["scenario_names"] if name in reading) or reading
     values["probe_s"] = 0.0
     values["check_reads"] = "off"
 
 
-def _settle_workload(draft: Draft) -> None:
+def _resolve_workload(draft: Draft) -> None:
     """Load ``--workload``. It runs after the scenarios that the same source names; otherwise the higher rank wins."""
     source, draft.values["workload_scenario"] = draft.values["workload"], None
     if source is None or draft.command not in BY_NAME["workload"].commands:
@@ -118,7 +118,7 @@ def _settle_workload(draft: Draft) -> None:
         draft.values["scenario_names"] = (*named, custom.name)
 
 
-def _settle_locustfiles(draft: Draft) -> None:
+def _resolve_locustfiles(draft: Draft) -> None:
     """Make a scenario of each ``--locustfile``. They run after those that the same source names, as a workload does."""
     given = draft.values
     paths = given["locustfiles"] if draft.command in BY_NAME["locustfile"].commands else ()
@@ -126,31 +126,33 @@ def _settle_locustfiles(draft: Draft) -> None:
     rank, rival = draft.rank("locustfile"), max(draft.rank("scenario"), draft.rank("workload"))
     if own and rank >= rival:
         given["scenario_names"] = (*(given["scenario_names"] if rank is rival else ()), *(one.name for one in own))
-    if own and draft.typed("locustfile"):
-        _refuse(draft, ["rate", "expect-workers", "writes"], "{flag} is not supported with --locustfile; leave it out")
+    if own and draft.given_as_flag("locustfile"):
+        _refuse_flags(
+            draft, ["rate", "expect-workers", "writes"], "{flag} is not supported with --locustfile; leave it out"
+        )
 
 
-def _settle_capacity(draft: Draft) -> None:
+def _resolve_capacity(draft: Draft) -> None:
     """Give a capacity search one scenario, no faults, and its own defaults."""
     if draft.command != CAPACITY:
         return
     values, names = draft.values, draft.values["scenario_names"]
     if len(names) != 1 or names[0].lower() in scenarios.GROUPS:
-        _refuse(draft, ["scenario"], "{flag}: a capacity search takes one scenario or one --workload")
+        _refuse_flags(draft, ["scenario"], "{flag}: a capacity search takes one scenario or one --workload")
         values["scenario_names"] = (CAPACITY_SCENARIO,)
     for name in ("users", "rate", "faults"):
-        if not draft.typed(name):
+        if not draft.given_as_flag(name):
             draft.use_default(name, Rank.DEFAULT, "default of capacity")
     if draft.rank("step") is Rank.DEFAULT:
         values["step_s"] = TRIAL_S
         draft.origins["step"] = Origin(Rank.DEFAULT, "default of capacity", f"{TRIAL_S:g}s")
 
 
-def _settle_scenarios(draft: Draft) -> None:
+def _resolve_scenarios(draft: Draft) -> None:
     if draft.command == RUNS:
         # With this command the flag selects kept runs; values from the environment or the file are for new runs.
         for name in ("scenario", "label"):
-            if not draft.typed(name):
+            if not draft.given_as_flag(name):
                 draft.use_default(name, draft.rank(name), "it is for new runs")
         draft.values["scenario_names"] = tuple(name.lower() for name in draft.values["scenario_names"] or ())
         return
@@ -168,12 +170,12 @@ def _settle_scenarios(draft: Draft) -> None:
     draft.values["scenario_names"] = tuple(names)
 
 
-def _settle_drill_load(draft: Draft) -> None:
+def _resolve_drill_load(draft: Draft) -> None:
     """Choose a drill's scenario, from flags only: the environment and the file name those of benchmarks."""
-    if draft.command != DRILL or not (draft.typed("scenario") or draft.typed("locustfile")):
+    if draft.command != DRILL or not (draft.given_as_flag("scenario") or draft.given_as_flag("locustfile")):
         return
     name, *others = draft.values["scenario_names"]
-    if others and draft.typed("locustfile"):
+    if others and draft.given_as_flag("locustfile"):
         raise UsageError("--locustfile: a drill takes one locustfile, without --scenario or --workload")
     if others:
         raise UsageError("--scenario: a drill takes one scenario or one --workload")
@@ -181,14 +183,14 @@ def _settle_drill_load(draft: Draft) -> None:
     draft.values["workload_scenario"] = own.get(name) or scenarios.by_name(name)
 
 
-def _settle_cluster(draft: Draft) -> None:
+def _resolve_cluster(draft: Draft) -> None:
     """Choose between the demo and a named cluster by the rank of their sources; equal ranks are an error."""
     if draft.command == DEMO:
         draft.values["demo"] = True
         return
     if draft.command == WORKER:
         return  # for a worker, the nodes only limit where it may send
-    if draft.command in MONITORING and draft.values["demo"] and not draft.typed("demo"):
+    if draft.command in MONITORING and draft.values["demo"] and not draft.given_as_flag("demo"):
         # A setting that was meant for benchmarks must not make a health check report on a demo cluster.
         draft.use_default("demo", draft.rank("demo"), f"{draft.command} takes --demo only as a flag")
     if draft.command == STATUS:
@@ -217,7 +219,7 @@ def _settle_cluster(draft: Draft) -> None:
         draft.use_default(name, demo, "the demo cluster's own")
 
 
-def _settle_schemes(draft: Draft) -> None:
+def _add_url_schemes(draft: Draft) -> None:
     """Prefix ``HOST:PORT`` with https if any TLS setting or https endpoint is given, and otherwise with http."""
     given = {name: draft.values[name] for name in ("host", "nodes") if draft.values[name] is not None}
     tls = any(draft.values[name] for name in ("ca_file", "cert_file", "tls_server_name", "insecure"))
@@ -225,12 +227,12 @@ def _settle_schemes(draft: Draft) -> None:
     draft.values.update({name: values.with_scheme(text, tls=tls) for name, text in given.items()})
 
 
-def _settle_demo_system(draft: Draft) -> None:
+def _resolve_demo_system(draft: Draft) -> None:
     values = draft.values
     if not (values["demo"] and values["system"] == ETCD.facts.name):
-        _refuse(draft, ["etcd"], "{flag} needs --demo and --system etcd")
+        _refuse_flags(draft, ["etcd"], "{flag} needs --demo and --system etcd")
         if values["demo"] and values["system"] not in (AUTO, CONFMAN.facts.name):
-            _refuse(draft, ["system"], "a demo cluster is confman or etcd; for other systems, name --nodes")
+            _refuse_flags(draft, ["system"], "a demo cluster is confman or etcd; for other systems, name --nodes")
             draft.use_default("system", draft.rank("demo"), "the demo cluster's own")
         return
     values["demo_fsync"] = True
@@ -243,15 +245,17 @@ def _needs_relay(draft: Draft) -> bool:
     values = draft.values
     if values["system"] != ETCD.facts.name or not (values["demo"] or draft.command == BENCH):
         return False
-    if values["demo_rtt_ms"] or (draft.command == DRILL and values["fault"] in LINKS):
+    if values["demo_rtt_ms"] or (draft.command == DRILL and values["fault"] in LINK_FAULTS):
         return True
     if draft.command != BENCH:
         return False
     steps = parse(values["faults"]) if values["faults"] else ()
-    return not values["headless"] or (not isinstance(steps, RandomFaults) and any(one.kind in LINKS for one in steps))
+    return not values["headless"] or (
+        not isinstance(steps, RandomFaults) and any(one.kind in LINK_FAULTS for one in steps)
+    )
 
 
-def _settle_demo_ports(draft: Draft) -> None:
+def _resolve_demo_ports(draft: Draft) -> None:
     """Make the numbers of ports and nodes match, deriving one from the other."""
     ports, count = draft.values["demo_ports"], draft.values["demo_nodes"]
     if ports is not None and len(ports) in (0, count):
@@ -268,12 +272,12 @@ def _settle_demo_ports(draft: Draft) -> None:
         )
 
 
-def _settle_series(draft: Draft) -> None:
+def _resolve_series(draft: Draft) -> None:
     """Turn a list of users, rates or payloads into the steps of a series; only one of them may be a list."""
     values = draft.values
-    _settle_steps(draft, "users", "user_steps")
-    _settle_steps(draft, "rate", "rate_steps")
-    _settle_steps(draft, "payload", "payload_steps")
+    _resolve_series_steps(draft, "users", "user_steps")
+    _resolve_series_steps(draft, "rate", "rate_steps")
+    _resolve_series_steps(draft, "payload", "payload_steps")
     if draft.command == SWEEP:
         # A sweep always measures one user in a closed loop, whatever is set for other runs.
         values["users"] = values["rate"] = None
@@ -290,7 +294,7 @@ def _settle_series(draft: Draft) -> None:
                 f"{draft.source('users')} names several values and {draft.source('rate')} a rate, which fixes the "
                 "throughput; give only one"
             )
-    if draft.typed("step") and draft.typed("duration"):
+    if draft.given_as_flag("step") and draft.given_as_flag("duration"):
         raise UsageError("--step and --duration both give the length of a step; leave one of the two out")
     if draft.rank("step") >= draft.rank("duration"):
         values["duration_s"] = None
@@ -306,19 +310,19 @@ def _check_routing(draft: Draft) -> None:
             )
 
 
-def _settle_seed(draft: Draft) -> None:
+def _resolve_fault_seed(draft: Draft) -> None:
     values = draft.values
     if not (values["faults"] or "").startswith("random:"):
-        _refuse(draft, ["seed"], "{flag} is for random faults: it needs --faults random:N")
+        _refuse_flags(draft, ["seed"], "{flag} is for random faults: it needs --faults random:N")
     elif values["seed"] is None:
         values["seed"] = secrets.randbelow(1_000_000)
 
 
-def _settle_steps(draft: Draft, name: str, steps: str) -> None:
+def _resolve_series_steps(draft: Draft, name: str, steps: str) -> None:
     setting = BY_NAME[name]
     given = draft.values[setting.field] or ()
     if len(given) > 1 and draft.command in (*MONITORING, CAPACITY, DRILL, SWEEP):
-        if draft.typed(name):
+        if draft.given_as_flag(name):
             raise UsageError(f"--{name}: a {draft.command} takes one value; several make a series of runs")
         # A series set in the environment or the file does not apply here.
         given = () if setting.default is None else setting.parse(setting.default)
@@ -329,21 +333,25 @@ def _settle_steps(draft: Draft, name: str, steps: str) -> None:
 def _check_bench(draft: Draft) -> None:
     values = draft.values
     headless, results_only = values["headless"], values["results_only"]
-    if draft.typed("json") and not (headless or results_only):
+    if draft.given_as_flag("json") and not (headless or results_only):
         raise UsageError("--json needs --headless, --results-only or the command drill or sweep")
-    if draft.typed("report") and not headless:
+    if draft.given_as_flag("report") and not headless:
         raise UsageError("--report needs --headless, drill or sweep; `confman-tui report ID` makes one of a saved run")
-    if draft.typed("scenario") and not headless:
+    if draft.given_as_flag("scenario") and not headless:
         raise UsageError("--scenario needs --headless; in the TUI a key starts a scenario")
     if headless or results_only:
-        _refuse(draft, _DRILL_FLAGS, "{flag} is for drills: the drill command, or the TUI, where a key starts one")
+        _refuse_flags(
+            draft, _DRILL_FLAGS, "{flag} is for drills: the drill command, or the TUI, where a key starts one"
+        )
     if results_only:
-        _refuse(draft, _FLAGS_OF_A_RUN, "--results-only only shows saved results and runs nothing, so leave {flag} out")
+        _refuse_flags(
+            draft, _FLAGS_OF_A_RUN, "--results-only only shows saved results and runs nothing, so leave {flag} out"
+        )
     if headless and not (values["user_steps"] or values["rate_steps"] or values["payload_steps"]):
-        _refuse(draft, ["step"], "{flag} is the length of a step: it needs several --users, --rate or --payload")
+        _refuse_flags(draft, ["step"], "{flag} is the length of a step: it needs several --users, --rate or --payload")
     if headless:
-        _refuse(draft, ["max-rate"], "{flag} limits a capacity search: it needs the command capacity, or the TUI")
-        _refuse(draft, ["entries"], "{flag} needs the command sweep, or the TUI")
+        _refuse_flags(draft, ["max-rate"], "{flag} limits a capacity search: it needs the command capacity, or the TUI")
+        _refuse_flags(draft, ["entries"], "{flag} needs the command sweep, or the TUI")
 
 
 def _check_flags_that_need_another(draft: Draft) -> None:
@@ -351,41 +359,43 @@ def _check_flags_that_need_another(draft: Draft) -> None:
     if (values["headless"] if draft.command == BENCH else draft.command in (CAPACITY, DRILL, SWEEP)) and not values[
         "demo"
     ]:
-        _refuse(draft, _DEMO_FLAGS, "{flag} needs --demo")
+        _refuse_flags(draft, _DEMO_FLAGS, "{flag} needs --demo")
     if draft.command == WORKER and values["master"] is None:
         raise UsageError("a worker needs --master HOST:PORT, the address that its master names")
     if not (values["workers"] or values["expect_workers"]):
-        _refuse(draft, ["master-bind"], "{flag} needs --expect-workers (or --workers)")
+        _refuse_flags(draft, ["master-bind"], "{flag} needs --expect-workers (or --workers)")
     if values["user"] and not values["password"]:
         raise UsageError("--user needs a password: set CONFMAN_BENCH_PASSWORD, or password in the settings file")
     if values["user"] and values["system"] == CONFMAN.facts.name:
         raise UsageError("--user is for etcd; Confman takes an API key")
     if values["key_file"] and not values["cert_file"]:
-        _refuse(draft, ["key"], "{flag} needs --cert FILE, the certificate that it belongs to")
+        _refuse_flags(draft, ["key"], "{flag} needs --cert FILE, the certificate that it belongs to")
     means = FaultMeans.of(values)
     if values["demo"]:
-        _refuse(draft, set(FLAGS) - {"restart-cmd"}, "{flag} is for nodes of your own; those of --demo need no command")
-    for kind, undoing in UNDOING.items():
+        _refuse_flags(
+            draft, set(FLAGS) - {"restart-cmd"}, "{flag} is for nodes of your own; those of --demo need no command"
+        )
+    for kind, undoing in REQUIRED_UNDO.items():
         if kind in means.commands and undoing not in means.commands:
             raise UsageError(f"--{kind}-cmd needs --{undoing}-cmd, which is run at the end, whatever happens")
     for_pairs = {FaultKind.PARTITION} if FaultKind.ISOLATE in means.commands else {FaultKind.PARTITION, FaultKind.HEAL}
     for kind, command in means.commands.items():
-        if kind not in for_pairs and names_peer(command):
+        if kind not in for_pairs and has_peer_placeholder(command):
             raise UsageError(
                 f"the command for {kind} has no peer: {{peer_…}} is for --partition-cmd, and for --heal-cmd unless "
                 "that also ends an isolation"
             )
-    if draft.command == DRILL and (why := means.why_no_drill(values["fault"])):
+    if draft.command == DRILL and (why := means.why_drill_unsupported(values["fault"])):
         advice = "" if values["demo"] else "; --demo makes a cluster of its own"
         raise UsageError(f"--fault {values['fault']}: {why}{advice}")
     if values["fault"] == ROLLING_RESTART:
-        _refuse(draft, ["rounds"], "{flag} does not apply to a rolling restart, which has one round per member")
-    if not (values["allow_faults"] or means.elsewhere):
-        _refuse(draft, ["restart-cmd"], "{flag} needs --allow-faults")
+        _refuse_flags(draft, ["rounds"], "{flag} does not apply to a rolling restart, which has one round per member")
+    if not (values["allow_faults"] or means.injects_by_command):
+        _refuse_flags(draft, ["restart-cmd"], "{flag} needs --allow-faults")
 
 
-def _refuse(draft: Draft, names: Iterable[str], sentence: str) -> None:
+def _refuse_flags(draft: Draft, names: Iterable[str], sentence: str) -> None:
     """Refuse these settings if they are given on the command line; ``{flag}`` stands for the setting's flag."""
     for name in names:
-        if draft.typed(name):
+        if draft.given_as_flag(name):
             raise UsageError(sentence.format(flag=f"--{name}"))

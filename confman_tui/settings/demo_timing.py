@@ -12,7 +12,7 @@ MIN_HEARTBEATS = 5
 """Heartbeats in the shortest election timeout; etcd refuses to start with fewer."""
 
 
-def settle_demo_timing(draft: Draft) -> None:
+def resolve_demo_timing(draft: Draft) -> None:
     """Replace the requested times by the effective ones. Raise UsageError if they allow no stable leader."""
     values, on_etcd = draft.values, draft.values["system"] == ETCD.facts.name
     low, high = values["demo_election_timeout_ms"]

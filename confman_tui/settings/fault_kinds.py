@@ -34,7 +34,7 @@ class FaultKind(StrEnum):
     """Its Raft link with one other node, the peer, is cut (on the demo cluster, or by command)."""
 
 
-DONE = {
+PAST_TENSE = {
     FaultKind.KILL: "killed",
     FaultKind.STOP: "stopped",
     FaultKind.PAUSE: "paused",
@@ -51,29 +51,29 @@ DONE = {
 ROLLING_RESTART = "rolling-restart"
 """The value of ``--fault`` for a drill that stops and restarts each member in turn."""
 ENDS_PROCESS = (FaultKind.KILL, FaultKind.STOP)
-USUAL = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, FaultKind.STOP)
+COMMON_FAULTS = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, FaultKind.STOP)
 """Kinds offered in dialogs; the others are only available by name (``--fault``, ``--faults``)."""
 ONE_WAY = (FaultKind.MUTE, FaultKind.DEAFEN)
-WORSE_LINKS = (FaultKind.SLOW, FaultKind.LOSE)
+DEGRADES_LINKS = (FaultKind.SLOW, FaultKind.LOSE)
 """Kinds with an amount. They impair a node but don't take it away."""
 DROPS_MESSAGES = (*ONE_WAY, FaultKind.LOSE)
 """Kinds that need access to single Raft messages."""
-AWAY = (*USUAL, *ONE_WAY)
+REMOVES_NODE = (*COMMON_FAULTS, *ONE_WAY)
 """Kinds that separate a node from the others."""
 CUT_OFF = (FaultKind.ISOLATE, *ONE_WAY)
 """Kinds that separate a node but leave its process and its HTTP alone."""
-PARTIAL = (*WORSE_LINKS, FaultKind.PARTITION)
+PARTIAL = (*DEGRADES_LINKS, FaultKind.PARTITION)
 """Kinds under which a leader may stay in office."""
-HURTING = (*AWAY, *PARTIAL)
+ALL_FAULTS = (*REMOVES_NODE, *PARTIAL)
 """All faults, without the kinds that undo them."""
-LINKS = (*CUT_OFF, *PARTIAL)
+LINK_FAULTS = (*CUT_OFF, *PARTIAL)
 UNDONE_BY = {
     **dict.fromkeys(ENDS_PROCESS, FaultKind.RESTART),
     FaultKind.PAUSE: FaultKind.RESUME,
-    **dict.fromkeys(LINKS, FaultKind.HEAL),
+    **dict.fromkeys(LINK_FAULTS, FaultKind.HEAL),
 }
-USUAL_DELAY_S = 0.2
-USUAL_LOSS = 0.2
+DEFAULT_DELAY_S = 0.2
+DEFAULT_LOSS_SHARE = 0.2
 
 
 def drill_kind(fault: str) -> FaultKind:
@@ -81,21 +81,21 @@ def drill_kind(fault: str) -> FaultKind:
     return FaultKind.STOP if fault == ROLLING_RESTART else FaultKind(fault)
 
 
-def amount_words(kind: FaultKind, amount: float | None) -> str:
+def format_amount(kind: FaultKind, amount: float | None) -> str:
     """Return ``by 200 ms`` or ``20 %``; empty for a kind that has no amount."""
     if kind is FaultKind.SLOW:
-        return f"by {(USUAL_DELAY_S if amount is None else amount) * 1000:g} ms"
+        return f"by {(DEFAULT_DELAY_S if amount is None else amount) * 1000:g} ms"
     if kind is FaultKind.LOSE:
-        return f"{(USUAL_LOSS if amount is None else amount) * 100:g} %"
+        return f"{(DEFAULT_LOSS_SHARE if amount is None else amount) * 100:g} %"
     return ""
 
 
-def done_words(kind: FaultKind, node: str, amount: float | None, peer: str = "") -> str:
+def format_fault(kind: FaultKind, node: str, amount: float | None, peer: str = "") -> str:
     """Describe a fault, such as ``kill :6100``, ``slow :6100 by 200 ms`` or ``partition :6100 from :6200``."""
     if kind is FaultKind.PARTITION and peer:
         return f"{kind} {node} from {peer}"
     if kind is FaultKind.SLOW:
-        return f"{kind} {node} {amount_words(kind, amount)}"
+        return f"{kind} {node} {format_amount(kind, amount)}"
     if kind is FaultKind.LOSE:
-        return f"{kind} {amount_words(kind, amount)} to {node}"
+        return f"{kind} {format_amount(kind, amount)} to {node}"
     return f"{kind} {node}"

@@ -12,22 +12,29 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from confman_tui.settings.fault_kinds import DROPS_MESSAGES, LINKS, ROLLING_RESTART, UNDONE_BY, FaultKind, drill_kind
+from confman_tui.settings.fault_kinds import (
+    DROPS_MESSAGES,
+    LINK_FAULTS,
+    ROLLING_RESTART,
+    UNDONE_BY,
+    FaultKind,
+    drill_kind,
+)
 from confman_tui.settings.values import text
 from confman_tui.systems import ETCD
 
 SIGNALS: Final = {FaultKind.KILL: "KILL", FaultKind.STOP: "TERM", FaultKind.PAUSE: "STOP", FaultKind.RESUME: "CONT"}
 """What ``{signal}`` stands for."""
-COMMANDED: Final = tuple(map(FaultKind, ("kill", "restart", "pause", "resume", "isolate", "heal", "stop")))
+FAULT_CMD_KINDS: Final = tuple(map(FaultKind, ("kill", "restart", "pause", "resume", "isolate", "heal", "stop")))
 """What ``--fault-cmd`` can do. A partition needs a command of its own."""
-_OWN_COMMAND: Final = (*COMMANDED, FaultKind.PARTITION)
-FLAGS: Final = ("fault-cmd", *(f"{kind}-cmd" for kind in _OWN_COMMAND))
-UNDOING: Final = {kind: UNDONE_BY[kind] for kind in (FaultKind.PAUSE, FaultKind.PARTITION, FaultKind.ISOLATE)}
+_KINDS_WITH_CMD_FLAG: Final = (*FAULT_CMD_KINDS, FaultKind.PARTITION)
+FLAGS: Final = ("fault-cmd", *(f"{kind}-cmd" for kind in _KINDS_WITH_CMD_FLAG))
+REQUIRED_UNDO: Final = {kind: UNDONE_BY[kind] for kind in (FaultKind.PAUSE, FaultKind.PARTITION, FaultKind.ISOLATE)}
 """The faults that would outlast the program, each with the kind that undoes it."""
-_WHICH: Final = ("host", "port", "number", "index", "name", "member")
-_WHICH_PEER: Final = tuple(f"peer_{name}" for name in _WHICH)
-_PLACE: Final = re.compile(rf"(?<!\$)\{{({'|'.join((*_WHICH, *_WHICH_PEER))}|signal|fault)\}}")
-_NAME: Final = re.compile(r"(?a)[A-Za-z0-9][A-Za-z0-9._-]{0,252}")
+_NODE_PLACEHOLDERS: Final = ("host", "port", "number", "index", "name", "member")
+_PEER_PLACEHOLDERS: Final = tuple(f"peer_{name}" for name in _NODE_PLACEHOLDERS)
+_PLACEHOLDER: Final = re.compile(rf"(?<!\$)\{{({'|'.join((*_NODE_PLACEHOLDERS, *_PEER_PLACEHOLDERS))}|signal|fault)\}}")
+_SAFE_NAME: Final = re.compile(r"(?a)[A-Za-z0-9][A-Za-z0-9._-]{0,252}")
 
 
 def node_command(value: str) -> str:
@@ -37,8 +44,8 @@ def node_command(value: str) -> str:
         shlex.split(command)
     except ValueError:
         raise ValueError("has a quote that is never closed") from None
-    if not set(_PLACE.findall(command)).intersection(_WHICH):
-        which = ", ".join(f"{{{name}}}" for name in _WHICH)
+    if not set(_PLACEHOLDER.findall(command)).intersection(_NODE_PLACEHOLDERS):
+        which = ", ".join(f"{{{name}}}" for name in _NODE_PLACEHOLDERS)
         raise ValueError(f"must say which node is meant: {which}, such as 'systemctl restart node@{{port}}'")
     return command
 
@@ -46,7 +53,7 @@ def node_command(value: str) -> str:
 def fault_command(value: str) -> str:
     """Validate ``--fault-cmd``, which also needs ``{signal}`` or ``{fault}``. Raises ValueError."""
     command = node_command(value)
-    if not {"signal", "fault"}.intersection(_PLACE.findall(command)):
+    if not {"signal", "fault"}.intersection(_PLACEHOLDER.findall(command)):
         raise ValueError(
             "must say what is done: {signal} stands for KILL, TERM, STOP or CONT, {fault} for kill, restart and so on"
         )
@@ -56,17 +63,19 @@ def fault_command(value: str) -> str:
 def partition_command(value: str) -> str:
     """Validate ``--partition-cmd``, which must name both nodes. Raises ValueError."""
     command = node_command(value)
-    if not names_peer(command):
-        raise ValueError(f"must also say which node is the other end: {', '.join(f'{{{n}}}' for n in _WHICH_PEER)}")
+    if not has_peer_placeholder(command):
+        raise ValueError(
+            f"must also say which node is the other end: {', '.join(f'{{{n}}}' for n in _PEER_PLACEHOLDERS)}"
+        )
     return command
 
 
-def names_peer(command: str) -> bool:
-    return bool(set(_PLACE.findall(command)).intersection(_WHICH_PEER))
+def has_peer_placeholder(command: str) -> bool:
+    return bool(set(_PLACEHOLDER.findall(command)).intersection(_PEER_PLACEHOLDERS))
 
 
 @dataclass(frozen=True, slots=True)
-class Target:
+class CommandTarget:
     """The node that a command is run for."""
 
     host: str
@@ -98,23 +107,25 @@ class FaultMeans:
             return cls(demo=True, links=values.get("system") != ETCD.facts.name)
         commands: dict[FaultKind, str] = {}
         if (common := values["fault_cmd"]) is not None:
-            commands = dict.fromkeys(SIGNALS if "signal" in _PLACE.findall(common) else COMMANDED, common)
-        commands |= {kind: own for kind in _OWN_COMMAND if (own := values[f"{kind}_cmd"]) is not None}
+            commands = dict.fromkeys(SIGNALS if "signal" in _PLACEHOLDER.findall(common) else FAULT_CMD_KINDS, common)
+        commands |= {kind: own for kind in _KINDS_WITH_CMD_FLAG if (own := values[f"{kind}_cmd"]) is not None}
         return cls(False, values["allow_faults"], commands)
 
     @property
-    def elsewhere(self) -> bool:
+    def injects_by_command(self) -> bool:
         """Whether commands cause faults, instead of only starting again what a signal has killed."""
         return bool(self.commands.keys() - {FaultKind.RESTART})
 
     @property
-    def by_position(self) -> bool:
+    def names_nodes_by_position(self) -> bool:
         """Whether a command names a node by its place in ``--nodes``, which a discovered one does not have."""
         return any(
-            place.endswith(("number", "index")) for line in self.commands.values() for place in _PLACE.findall(line)
+            place.endswith(("number", "index"))
+            for line in self.commands.values()
+            for place in _PLACEHOLDER.findall(line)
         )
 
-    def why_not(self, kind: FaultKind) -> str:
+    def why_unsupported(self, kind: FaultKind) -> str:
         """Return a clause that says why this fault can't be injected; empty if it can."""
         if not self.links and kind in DROPS_MESSAGES:
             return (
@@ -123,45 +134,49 @@ class FaultMeans:
             )
         if self.demo or kind in self.commands or (self.signals and kind in SIGNALS):
             return ""
-        if kind in (*LINKS, FaultKind.HEAL):
+        if kind in (*LINK_FAULTS, FaultKind.HEAL):
             cut = kind if kind is FaultKind.PARTITION else FaultKind.ISOLATE
-            own = f" or with --{cut}-cmd and --heal-cmd" if kind in _OWN_COMMAND else ""
+            own = f" or with --{cut}-cmd and --heal-cmd" if kind in _KINDS_WITH_CMD_FLAG else ""
             return f"Raft links can be touched on the demo cluster only (--demo){own}"
         if kind is FaultKind.RESTART:
             return "no --restart-cmd says how to start a node again"
-        if self.elsewhere:
+        if self.injects_by_command:
             return f"no --{kind}-cmd says how to {kind} a node"
         return "a cluster that is not the demo's needs --allow-faults (for nodes on this machine) or --fault-cmd"
 
-    def why_no_drill(self, fault: str) -> str:
-        return self.why_not(drill_kind(fault)) or (self.why_not(FaultKind.RESTART) if fault == ROLLING_RESTART else "")
+    def why_drill_unsupported(self, fault: str) -> str:
+        return self.why_unsupported(drill_kind(fault)) or (
+            self.why_unsupported(FaultKind.RESTART) if fault == ROLLING_RESTART else ""
+        )
 
     def template(self, kind: FaultKind) -> tuple[str, ...]:
         """Return the command line for any node: only ``{signal}`` and ``{fault}`` are filled in."""
-        return self._filled(kind, {})
+        return self._fill_placeholders(kind, {})
 
-    def _filled(self, kind: FaultKind, values: Mapping[str, str]) -> tuple[str, ...]:
+    def _fill_placeholders(self, kind: FaultKind, values: Mapping[str, str]) -> tuple[str, ...]:
         values = {"signal": SIGNALS.get(kind, ""), "fault": str(kind), **values}
         words = shlex.split(self.commands[kind])
-        return tuple(_PLACE.sub(lambda place: values.get(place[1], place[0]), word) for word in words)
+        return tuple(_PLACEHOLDER.sub(lambda place: values.get(place[1], place[0]), word) for word in words)
 
-    def words(self, kind: FaultKind, target: Target, peer: Target | None = None) -> tuple[str, ...]:
+    def command_line(
+        self, kind: FaultKind, target: CommandTarget, peer: CommandTarget | None = None
+    ) -> tuple[str, ...]:
         """Return the command for a node; ``peer`` is the other end of a partition.
 
         Raise ValueError, continuing a sentence about the node, if a needed name is unknown or unsafe.
         """
         peers = {} if peer is None else self._placeholders(kind, peer, "peer_")
-        return self._filled(kind, self._placeholders(kind, target, "") | peers)
+        return self._fill_placeholders(kind, self._placeholders(kind, target, "") | peers)
 
-    def _placeholders(self, kind: FaultKind, target: Target, prefix: str) -> dict[str, str]:
+    def _placeholders(self, kind: FaultKind, target: CommandTarget, prefix: str) -> dict[str, str]:
         meant = {"host": target.host, "port": str(target.port)}
         meant |= {"number": str(target.number), "index": str(target.number - 1)}
-        found = _PLACE.findall(self.commands[kind])
-        used = [name for name in _WHICH if prefix + name in found]
+        found = _PLACEHOLDER.findall(self.commands[kind])
+        used = [name for name in _NODE_PLACEHOLDERS if prefix + name in found]
         if "member" in used and not target.member:
             raise ValueError("has no known member name, so {member} can't be used: take {host} or {number}")
         names = {"name": target.name, "member": target.member}
         # Names are the server's text, and a command may pass them on to a shell elsewhere, as ssh does.
-        if any(place in used and not _NAME.fullmatch(name) for place, name in names.items()):
+        if any(place in used and not _SAFE_NAME.fullmatch(name) for place, name in names.items()):
             raise ValueError("has a name with characters other than letters, digits, dots, hyphens and underscores")
         return {prefix + name: value for name, value in (meant | names).items()}

@@ -13,19 +13,19 @@ from dataclasses import dataclass, replace
 from random import Random
 
 from confman_tui.core.quorum import quorum_of
-from confman_tui.core.saved_text import decoded
-from confman_tui.settings.fault_kinds import AWAY, ENDS_PROCESS, HURTING, ONE_WAY, UNDONE_BY, FaultKind
+from confman_tui.core.saved_text import decode_text
+from confman_tui.settings.fault_kinds import ALL_FAULTS, ENDS_PROCESS, ONE_WAY, REMOVES_NODE, UNDONE_BY, FaultKind
 from confman_tui.settings.fault_means import FaultMeans
-from confman_tui.settings.values import file, seconds, shown
+from confman_tui.settings.values import file, quote_input, seconds
 
 REVIVE = "revive"
 LEADER, FOLLOWER, MAJORITY, ALL = "leader", "follower", "majority", "all"
 NODE = "node:"
 EXAMPLE = "kill leader @10s for 8s"
-MOST_STEPS = 1000
-LONGEST_DELAY_S = 10.0
-_LARGEST_FILE = 256 * 1024
-_VERBS = (*(kind.value for kind in HURTING), REVIVE)
+MAX_STEPS = 1000
+MAX_DELAY_S = 10.0
+_MAX_FILE_BYTES = 256 * 1024
+_VERBS = (*(kind.value for kind in ALL_FAULTS), REVIVE)
 _TIME = r"[0-9.]+ ?(?:ms|s|m|h)?"
 _STEP = re.compile(
     rf"(?ai)(?P<verb>[a-z]+)(?: +(?P<share>[0-9.]+) ?% +to)? +(?P<target>[a-z]+(?::[0-9]+)?)"
@@ -33,10 +33,10 @@ _STEP = re.compile(
     rf"(?: +by +(?P<delay>{_TIME}))? *@ ?(?P<at>{_TIME})(?: +for +(?P<length>{_TIME}))?"
 )
 _RANDOM = re.compile(r"(?ai)random: ?([0-9]{1,9})")
-_moment = seconds(0.0, 86_400.0, "0 to 24 h", zero=True)
-_length = seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
-_delay = seconds(0.0, LONGEST_DELAY_S, f"more than 0 and at most {LONGEST_DELAY_S:g} s")
-_LEAST_SLOT_S = 1.0
+_parse_start_time = seconds(0.0, 86_400.0, "0 to 24 h", zero=True)
+_parse_duration = seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
+_parse_delay = seconds(0.0, MAX_DELAY_S, f"more than 0 and at most {MAX_DELAY_S:g} s")
+_MIN_S_PER_RANDOM_FAULT = 1.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +44,7 @@ class FaultStep:
     """One step of a schedule."""
 
     verb: str
-    """A `FaultKind` of `HURTING`, or `REVIVE`."""
+    """A `FaultKind` of `ALL_FAULTS`, or `REVIVE`."""
     target: str
     """`LEADER`, `FOLLOWER`, `MAJORITY`, ``node:2`` (from 1 on, in the order of the nodes), or `ALL` for a revival."""
     at_s: float
@@ -71,7 +71,7 @@ class FaultStep:
         return int(self.target.removeprefix(NODE)) if self.target.startswith(NODE) else None
 
     @property
-    def ends(self) -> tuple[FaultStep, ...]:
+    def both_directions(self) -> tuple[FaultStep, ...]:
         """The step and, for a partition, the same step with its peer as the target."""
         return (self, replace(self, target=self.peer, peer=self.target)) if self.peer else (self,)
 
@@ -80,9 +80,13 @@ class FaultStep:
         if self.amount is not None:
             slow = self.verb == FaultKind.SLOW
             what = (
-                f"{what} by {_time(self.amount)}" if slow else f"{self.verb} {_percent(self.amount)} to {self.target}"
+                f"{what} by {_format_time(self.amount)}"
+                if slow
+                else f"{self.verb} {_format_percent(self.amount)} to {self.target}"
             )
-        return f"{what} @{_time(self.at_s)}" + (f" for {_time(self.for_s)}" if self.for_s is not None else "")
+        return f"{what} @{_format_time(self.at_s)}" + (
+            f" for {_format_time(self.for_s)}" if self.for_s is not None else ""
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,18 +109,18 @@ class ScheduleError(ValueError):
 def parse(text: str) -> Schedule | RandomFaults:
     """Parse a schedule and sort its steps by time. Raises ScheduleError."""
     if match := _RANDOM.fullmatch(text.strip()):
-        if not 1 <= int(match[1]) <= MOST_STEPS:
-            raise ScheduleError(f"{shown(text.strip())} must ask for 1 to {MOST_STEPS} faults")
+        if not 1 <= int(match[1]) <= MAX_STEPS:
+            raise ScheduleError(f"{quote_input(text.strip())} must ask for 1 to {MAX_STEPS} faults")
         return RandomFaults(int(match[1]))
-    steps = [_step(part) for part in _parts(text)]
+    steps = [_parse_step(part) for part in _split_steps(text)]
     if not steps:
         raise ScheduleError(f"it has no steps; a step looks like {EXAMPLE}")
-    if len(steps) > MOST_STEPS:
-        raise ScheduleError(f"it has {len(steps)} steps, and {MOST_STEPS} is the limit")
+    if len(steps) > MAX_STEPS:
+        raise ScheduleError(f"it has {len(steps)} steps, and {MAX_STEPS} is the limit")
     return tuple(sorted(steps, key=lambda step: step.at_s))
 
 
-def written(schedule: Schedule) -> str:
+def format_schedule(schedule: Schedule) -> str:
     return "; ".join(map(str, schedule))
 
 
@@ -127,20 +131,20 @@ def from_setting(text: str) -> str:
         path = file(text[1:])
         try:
             with path.open("rb") as stream:
-                data = stream.read(_LARGEST_FILE + 1)
+                data = stream.read(_MAX_FILE_BYTES + 1)
         except OSError as error:
-            raise ValueError(f"{shown(str(path))} can't be read: {error.strerror}") from None
-        if len(data) > _LARGEST_FILE:
-            raise ValueError(f"{shown(str(path))} is larger than any schedule")
+            raise ValueError(f"{quote_input(str(path))} can't be read: {error.strerror}") from None
+        if len(data) > _MAX_FILE_BYTES:
+            raise ValueError(f"{quote_input(str(path))} is larger than any schedule")
         try:
-            text = decoded(data)
+            text = decode_text(data)
         except ValueError as error:
-            raise ValueError(f"{shown(str(path))} {error}") from None
+            raise ValueError(f"{quote_input(str(path))} {error}") from None
     schedule = parse(text)
-    return str(schedule) if isinstance(schedule, RandomFaults) else written(schedule)
+    return str(schedule) if isinstance(schedule, RandomFaults) else format_schedule(schedule)
 
 
-def _parts(text: str) -> Iterator[str]:
+def _split_steps(text: str) -> Iterator[str]:
     """Yield the steps' texts, which semicolons or line breaks separate. ``#`` begins a comment."""
     for line in text.splitlines():
         for part in line.split("#", 1)[0].split(";"):
@@ -148,51 +152,55 @@ def _parts(text: str) -> Iterator[str]:
                 yield " ".join(part.split())
 
 
-def _step(text: str) -> FaultStep:
+def _parse_step(text: str) -> FaultStep:
     match = _STEP.fullmatch(text)
     if match is None:
-        raise ScheduleError(f"{shown(text)} is not a step; a step looks like {EXAMPLE}")
+        raise ScheduleError(f"{quote_input(text)} is not a step; a step looks like {EXAMPLE}")
     verb, target = match["verb"].lower(), match["target"].lower()
     if verb not in _VERBS:
-        raise ScheduleError(f"{shown(text)}: the faults are {', '.join(_VERBS)}")
+        raise ScheduleError(f"{quote_input(text)}: the faults are {', '.join(_VERBS)}")
     peer = (match["peer"] or "").lower()
     if (verb == FaultKind.PARTITION) != bool(peer) or (peer == target != FOLLOWER):
         how = "partition takes two different nodes, and no other fault does"
-        raise ScheduleError(f"{shown(text)}: {how}, such as partition leader from follower @5s")
+        raise ScheduleError(f"{quote_input(text)}: {how}, such as partition leader from follower @5s")
     targets = (ALL,) if verb == REVIVE else (LEADER, FOLLOWER) if peer else (LEADER, FOLLOWER, MAJORITY)
     for end in (target, peer or target):
         if end not in targets and not re.fullmatch(rf"(?a){NODE}[1-9][0-9]{{0,2}}", end):
-            raise ScheduleError(f"{shown(text)}: {verb} takes {', '.join(targets)} or {NODE}N, N from 1 on")
+            raise ScheduleError(f"{quote_input(text)}: {verb} takes {', '.join(targets)} or {NODE}N, N from 1 on")
     if match["delay"] and verb != FaultKind.SLOW:
-        raise ScheduleError(f"{shown(text)}: only slow takes a time with by, such as slow follower by 200ms @5s")
+        raise ScheduleError(f"{quote_input(text)}: only slow takes a time with by, such as slow follower by 200ms @5s")
     if match["share"] and verb != FaultKind.LOSE:
-        raise ScheduleError(f"{shown(text)}: only lose takes a share, such as lose 20% to leader @5s")
+        raise ScheduleError(f"{quote_input(text)}: only lose takes a share, such as lose 20% to leader @5s")
     if verb in (FaultKind.SLOW, FaultKind.LOSE) and not (match["delay"] or match["share"]):
         how = "lose 20% to leader @5s" if verb == FaultKind.LOSE else "slow follower by 200ms @5s"
-        raise ScheduleError(f"{shown(text)}: {verb} needs an amount, such as {how}")
+        raise ScheduleError(f"{quote_input(text)}: {verb} needs an amount, such as {how}")
     if verb == REVIVE and match["length"]:
-        raise ScheduleError(f"{shown(text)}: revive takes no duration (for)")
+        raise ScheduleError(f"{quote_input(text)}: revive takes no duration (for)")
     try:
-        amount = _delay(match["delay"]) if match["delay"] else _share(match["share"]) if match["share"] else None
-        length = round(_length(match["length"]), 9) if match["length"] else None
-        return FaultStep(verb, target, round(_moment(match["at"]), 9), length, amount and round(amount, 9), peer)
+        amount = (
+            _parse_delay(match["delay"]) if match["delay"] else _parse_share(match["share"]) if match["share"] else None
+        )
+        length = round(_parse_duration(match["length"]), 9) if match["length"] else None
+        return FaultStep(
+            verb, target, round(_parse_start_time(match["at"]), 9), length, amount and round(amount, 9), peer
+        )
     except ValueError as error:
-        raise ScheduleError(f"{shown(text)}: {error}") from None
+        raise ScheduleError(f"{quote_input(text)}: {error}") from None
 
 
-def _share(text: str) -> float:
+def _parse_share(text: str) -> float:
     percent = float(text) if re.fullmatch(r"(?a)[0-9]{1,3}(\.[0-9]{1,3})?", text) else 0.0
     if not 0 < percent <= 100:
-        raise ValueError(f"{shown(text + '%')} must be a share of more than 0% and at most 100%")
+        raise ValueError(f"{quote_input(text + '%')} must be a share of more than 0% and at most 100%")
     return round(percent / 100, 5)
 
 
-def _time(value: float) -> str:
+def _format_time(value: float) -> str:
     ms = round(value * 1000, 6)
     return f"{ms:.6f}".rstrip("0").rstrip(".") + "ms" if 0 < value < 1 else f"{value:.9f}".rstrip("0").rstrip(".") + "s"
 
 
-def _percent(share: float) -> str:
+def _format_percent(share: float) -> str:
     return f"{share * 100:.3f}".rstrip("0").rstrip(".") + "%"
 
 
@@ -202,22 +210,22 @@ def check(schedule: Schedule, means: FaultMeans, *, nodes: int, ends_s: float | 
     ``ends_s`` is the run's end in seconds from its first request, or None if unknown.
     """
     for step in schedule:
-        if step.kind is not None and (why := means.why_not(step.kind)):
+        if step.kind is not None and (why := means.why_unsupported(step.kind)):
             raise ScheduleError(f"'{step}': {why}")
-        if (number := max(end.number or 0 for end in step.ends)) > nodes:
-            raise ScheduleError(f"'{step}': there is no node {number}, the cluster has {_nodes(nodes)}")
+        if (number := max(end.number or 0 for end in step.both_directions)) > nodes:
+            raise ScheduleError(f"'{step}': there is no node {number}, the cluster has {_format_node_count(nodes)}")
         if step.peer and nodes < 3:
-            raise ScheduleError(f"'{step}' needs at least three nodes, and the cluster has {_nodes(nodes)}")
-        if nodes == 1 and step.kind in AWAY:
+            raise ScheduleError(f"'{step}' needs at least three nodes, and the cluster has {_format_node_count(nodes)}")
+        if nodes == 1 and step.kind in REMOVES_NODE:
             raise ScheduleError(f"'{step}' takes the cluster's only node, and a cluster without any can't be measured")
-        if step.kind in ENDS_PROCESS and step.for_s is not None and (why := means.why_not(FaultKind.RESTART)):
+        if step.kind in ENDS_PROCESS and step.for_s is not None and (why := means.why_unsupported(FaultKind.RESTART)):
             raise ScheduleError(f"'{step}': {why}, so leave for out")
         if ends_s is not None and (step.at_s >= ends_s or step.ends_s > ends_s):
-            raise ScheduleError(f"'{step}' is after the end of the run, which lasts {_time(ends_s)} in all")
+            raise ScheduleError(f"'{step}' is after the end of the run, which lasts {_format_time(ends_s)} in all")
     _check_quorum(schedule, nodes)
 
 
-def _nodes(count: int) -> str:
+def _format_node_count(count: int) -> str:
     return f"{count} node{'s' if count > 1 else ''}"
 
 
@@ -227,7 +235,7 @@ def _check_quorum(schedule: Schedule, nodes: int) -> None:
     for number, step in enumerate(schedule):
         if step.kind is None:
             standing = [one for one in standing if step.target not in (ALL, one.target)]
-        elif step.kind in AWAY and step.for_s is None and not _revived(schedule[number:], step):
+        elif step.kind in REMOVES_NODE and step.for_s is None and not _revived(schedule[number:], step):
             if step.number is None or step.number not in [one.number for one in standing]:
                 standing.append(step)
             taken = sum(quorum_of(nodes) if one.target == MAJORITY else 1 for one in standing)
@@ -235,7 +243,7 @@ def _check_quorum(schedule: Schedule, nodes: int) -> None:
                 others = " and ".join(f"'{one}'" for one in standing[:-1])
                 together = f" together with {others}" if others else ""
                 raise ScheduleError(
-                    f"'{step}'{together} leaves no majority of {_nodes(nodes)} and is never undone: say for how "
+                    f"'{step}'{together} leaves no majority of {_format_node_count(nodes)} and is never undone: say for how "
                     "long, or add revive all"
                 )
 
@@ -244,11 +252,15 @@ def _revived(later: Schedule, step: FaultStep) -> bool:
     return any(one.kind is None and one.target in (ALL, step.target) for one in later)
 
 
-def draw(count: int, seed: int, length_s: float, nodes: int, means: FaultMeans) -> Schedule:
+def random_schedule(count: int, seed: int, length_s: float, nodes: int, means: FaultMeans) -> Schedule:
     """Return a reproducible schedule of random faults that don't overlap. Raise ScheduleError if they don't fit."""
     slot = length_s / count
-    if slot < _LEAST_SLOT_S or nodes < 2:
-        why = "needs at least two nodes" if nodes < 2 else f"needs a run of at least {count * _LEAST_SLOT_S:g} s"
+    if slot < _MIN_S_PER_RANDOM_FAULT or nodes < 2:
+        why = (
+            "needs at least two nodes"
+            if nodes < 2
+            else f"needs a run of at least {count * _MIN_S_PER_RANDOM_FAULT:g} s"
+        )
         raise ScheduleError(f"random:{count} {why}")
     known: tuple[FaultKind, ...] = (
         FaultKind.PAUSE,
@@ -261,7 +273,9 @@ def draw(count: int, seed: int, length_s: float, nodes: int, means: FaultMeans) 
     if not means.links:
         known = known[:2]  # a seed keeps the schedule that it gave before etcd had link faults
     # where nothing is possible, `check` says why
-    kinds = [kind for kind in known if not (means.why_not(kind) or means.why_not(UNDONE_BY[kind]))] or known
+    kinds = [
+        kind for kind in known if not (means.why_unsupported(kind) or means.why_unsupported(UNDONE_BY[kind]))
+    ] or known
     # Only `random`: results of `choice` and the like have changed between versions of Python.
     chance = Random(seed).random
     steps = []

@@ -10,6 +10,7 @@ from confman_tui import docs
 from confman_tui.core.errors import EXIT_CODES
 from confman_tui.settings.options import BY_NAME, SETTINGS
 from confman_tui.settings.setting import (
+    ARGUMENT_USAGE,
     BENCH,
     CAPACITY,
     CHECK,
@@ -26,12 +27,11 @@ from confman_tui.settings.setting import (
     SUBCOMMANDS,
     SWEEP,
     WATCH,
-    WORDS,
     WORKER,
     Setting,
 )
 
-BY_COMMAND = {
+HELP_OVERRIDES = {
     CLEAN: {
         "tier": "remove only this tier: small, large, xlarge or large-1mb (default: all)",
         "yes": "remove the data; without this flag, only list it",
@@ -88,7 +88,7 @@ _MOST_USED = {
     SWEEP: ("demo", "nodes", "api-key", "entries", "payload", "duration", "repeat", "label", "json"),
 }
 """The settings that ``--help`` shows for commands with many, in this order."""
-_BRIEFLY = {
+_SHORT_HELP = {
     "nodes": "your cluster's endpoints",
     "api-key": "API key or token; prefer CONFMAN_BENCH_API_KEY",
     "tier": "data to seed: small, large, xlarge or large-1mb",
@@ -106,7 +106,7 @@ _BRIEFLY = {
     "entries": "key counts, such as 100,1000,5000",
 }
 """One-line descriptions for the short ``--help``."""
-_TOPICS = {
+_MANUAL_TOPIC_BY_COMMAND = {
     **dict.fromkeys((RUNS, COMPARE, REPORT, REPLAY, EXPORT), "runs"),
     **dict.fromkeys((STATUS, WATCH), "health"),
     **dict.fromkeys((CAPACITY, SWEEP, WORKER), "load"),
@@ -139,13 +139,17 @@ def help_text(command: str, *, everything: bool = False) -> str:
         general.append(("--version", "show program's version number and exit"))
     else:
         summary = SUBCOMMANDS[command]
-        formatter.write_usage(f"{PROGRAM} {command}", f"[flags] {WORDS.get(command, '')}".rstrip(), prefix="usage: ")
+        formatter.write_usage(
+            f"{PROGRAM} {command}", f"[flags] {ARGUMENT_USAGE.get(command, '')}".rstrip(), prefix="usage: "
+        )
         formatter.write(f"\n{summary[0].upper()}{summary[1:]}.\n")
         if command == DOCS:
             formatter.write_text(f"The topics are {', '.join(docs.topics())}.")
             return formatter.getvalue().rstrip()
-        formatter.write(f"Manual: {PROGRAM} {DOCS} {_TOPICS.get(command, 'commands')}\n")
-    groups = [("most used", [_brief(BY_NAME[name], command) for name in short])] if short else _groups(command)
+        formatter.write(f"Manual: {PROGRAM} {DOCS} {_MANUAL_TOPIC_BY_COMMAND.get(command, 'commands')}\n")
+    groups = (
+        [("most used", [_short_flag_row(BY_NAME[name], command) for name in short])] if short else _flag_groups(command)
+    )
     if command == BENCH:
         groups.insert(len(short), ("commands", list(SUBCOMMANDS.items())))
     width = min(_FLAG_WIDTH, max(len(left) for _, rows in groups for left, _ in rows))
@@ -154,11 +158,11 @@ def help_text(command: str, *, everything: bool = False) -> str:
             formatter.write_dl([(f"{left:<{width}}", right) for left, right in rows], col_max=width)
     if everything or not short:
         more = f"\nEnvironment variables and exit codes: {PROGRAM} --help-all"
-        formatter.write(_environment() if command == BENCH else more)
+        formatter.write(_environment_and_exit_codes_text() if command == BENCH else more)
     return formatter.getvalue()
 
 
-def _groups(command: str) -> list[tuple[str, list[tuple[str, str]]]]:
+def _flag_groups(command: str) -> list[tuple[str, list[tuple[str, str]]]]:
     shown = [setting for setting in SETTINGS if command in setting.commands]
     return [
         (name, [flag_row(setting, command) for setting in settings])
@@ -166,17 +170,17 @@ def _groups(command: str) -> list[tuple[str, list[tuple[str, str]]]]:
     ]
 
 
-def _brief(setting: Setting, command: str) -> tuple[str, str]:
-    if setting.name in BY_COMMAND.get(command, {}) or setting.name not in _BRIEFLY:
+def _short_flag_row(setting: Setting, command: str) -> tuple[str, str]:
+    if setting.name in HELP_OVERRIDES.get(command, {}) or setting.name not in _SHORT_HELP:
         return flag_row(setting, command)
-    return f"{setting.flag} {setting.metavar}".rstrip(), _BRIEFLY[setting.name]
+    return f"{setting.flag} {setting.metavar}".rstrip(), _SHORT_HELP[setting.name]
 
 
 def flag_row(setting: Setting, command: str) -> tuple[str, str]:
     text = setting.help
     if setting.env_only:
         return str(setting.env), text
-    if own := BY_COMMAND.get(command, {}).get(setting.name):
+    if own := HELP_OVERRIDES.get(command, {}).get(setting.name):
         text = own
     elif setting.default is not None and not setting.switch and not setting.secret:
         text += f" (default: {setting.default})"
@@ -185,7 +189,7 @@ def flag_row(setting: Setting, command: str) -> tuple[str, str]:
     return f"{short}{setting.flag} {setting.metavar}".rstrip(), text
 
 
-def _environment() -> str:
+def _environment_and_exit_codes_text() -> str:
     variables = [(setting.env, setting.flag) for setting in SETTINGS if setting.env and not setting.env_only]
     width = max(len(name) for name, _ in variables)
     lines = ["", "environment variables (precedence: flags, environment, settings file):"]

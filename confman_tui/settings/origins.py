@@ -46,7 +46,7 @@ class Draft:
     def rank(self, name: str) -> Rank:
         return self.origins[name].rank
 
-    def typed(self, name: str) -> bool:
+    def given_as_flag(self, name: str) -> bool:
         return self.rank(name) is Rank.FLAG
 
     def source(self, name: str) -> str:

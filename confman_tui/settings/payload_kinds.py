@@ -16,7 +16,7 @@ class PayloadKind(StrEnum):
     """One value for all writes of a run, as in the original suite: a store that compresses saves next to nothing."""
 
 
-KIND_WORDS = {
+KIND_TEXT = {
     PayloadKind.RANDOM: "random values",
     PayloadKind.JSON: "JSON values",
     PayloadKind.SAME: "one value for all writes",

@@ -19,13 +19,13 @@ from confman_tui.settings.setting import BENCH, CLEAN, Setting
 from confman_tui.settings.settings_file import FileSettings
 from confman_tui.settings.sources import Flags, origins_of
 from confman_tui.settings.themes import THEMES
-from confman_tui.settings.values import closest, shown
+from confman_tui.settings.values import closest, quote_input
 
-__all__ = ["Flags", "Resolved", "check_keys", "from_fields", "resolve"]
+__all__ = ["Flags", "ResolvedSettings", "check_keys", "from_fields", "resolve"]
 
 
 @dataclass(frozen=True, slots=True)
-class Resolved:
+class ResolvedSettings:
     """The final settings, and where each came from."""
 
     settings: Settings
@@ -55,7 +55,7 @@ class Resolved:
             return "(all)"
         if origin.text is None:
             return "(not set)"
-        return "(set)" if setting.secret else self.settings.hide(origin.text)
+        return "(set)" if setting.secret else self.settings.redact(origin.text)
 
 
 def resolve(
@@ -65,14 +65,14 @@ def resolve(
     config_file: Path | None = None,
     remembered_theme: str | None = None,
     words: tuple[str, ...] = (),
-) -> Resolved:
+) -> ResolvedSettings:
     """Determine every setting, or raise UsageError, which names the flag, variable or file at fault.
 
     An empty variable counts as not set. ``config_file`` is the default settings file (None reads none), and ``words``
     are the command's positional arguments.
     """
     if "config" in flags:
-        config_file = _named_file(str(flags["config"]))
+        config_file = _existing_config_file(str(flags["config"]))
     file = settings_file.read(config_file) if config_file is not None else FileSettings()
     environ = {name: value.rstrip("\r\n") for name, value in environ.items()}  # from a file with Windows line endings
     origins = origins_of(flags, environ, file, config_file)
@@ -83,13 +83,13 @@ def resolve(
             origin = Origin(Rank.REMEMBERED, "chosen last", remembered_theme)
         draft.origins[setting.name] = origin
         try:
-            draft.values[setting.field] = _value(setting, origin.text)
+            draft.values[setting.field] = _parse_value(setting, origin.text)
         except ValueError as error:
             raise UsageError(f"{draft.source(setting.name)}: {error}") from None
     make_consistent(draft)
-    clean_tier = draft.values["tier"] if command == CLEAN and draft.typed("tier") else None
+    clean_tier = draft.values["tier"] if command == CLEAN and draft.given_as_flag("tier") else None
     settings = Settings(command=command, words=words, keys=dict(file.keys), clean_tier=clean_tier, **draft.values)
-    return Resolved(settings, draft.origins, config_file)
+    return ResolvedSettings(settings, draft.origins, config_file)
 
 
 def from_fields(texts: Mapping[str, str]) -> Settings:
@@ -103,7 +103,7 @@ def from_fields(texts: Mapping[str, str]) -> Settings:
         raise ValueError(str(error).replace("--", "")) from None
 
 
-def _named_file(text: str) -> Path:
+def _existing_config_file(text: str) -> Path:
     try:
         path = values.file(text)
         path.stat()
@@ -114,19 +114,19 @@ def _named_file(text: str) -> Path:
     return path
 
 
-def _value(setting: Setting, text: str | None) -> Any:
+def _parse_value(setting: Setting, text: str | None) -> Any:
     if setting.many:
         return tuple(setting.parse(part) for part in setting.parts(text)) if text is not None else ()
     return setting.parse(text) if text is not None else None
 
 
-def check_keys(resolved: Resolved, known: Collection[str]) -> None:
+def check_keys(resolved: ResolvedSettings, known: Collection[str]) -> None:
     """Raise UsageError if the ``[keys]`` table has a binding ID that is not among the TUI's ``known`` ones."""
     for binding in resolved.settings.keys:
         if binding not in known:
             close = closest(binding, known)
             hint = f"did you mean {close}? K" if close else "k"
             raise UsageError(
-                f"{resolved.config_file}: [keys]: the action {shown(binding)} is not known; "
+                f"{resolved.config_file}: [keys]: the action {quote_input(binding)} is not known; "
                 f"{hint}nown actions: {', '.join(sorted(known))}"
             )

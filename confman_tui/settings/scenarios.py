@@ -52,7 +52,7 @@ DRILL_NAME = "drill"
 """The name of a drill's load, in events and file names."""
 DRILL_LOAD = "write-10u"
 """The scenario whose users write throughout a drill without ``--workload``."""
-SWEPT = ("read-1u", "write-1u")
+SWEEP_SCENARIOS = ("read-1u", "write-1u")
 """The scenarios that a sweep measures at each number of entries. Reads come first, since they add no entries."""
 
 
@@ -169,7 +169,7 @@ def by_name(name: str) -> Scenario:
     raise KeyError(name)
 
 
-def ran_as(name: str, users: int) -> str:
+def name_with_users(name: str, users: int) -> str:
     """Replace the user count in a scenario's name: ``read-50u`` for ``read-10u`` and 50."""
     return re.sub(r"-[0-9]+u$", f"-{users}u", name)
 

@@ -31,7 +31,7 @@ SUBCOMMANDS = {
     CHECK: "check a saved run again, or a history file for linearizability",
     DOCS: "show the manual; as plain text in a pipe",
 }
-WORDS = {
+ARGUMENT_USAGE = {
     RUNS: "[list | show ID | label ID TEXT | rm ID… | prune --keep N]",
     COMPARE: "A B | A..B",
     REPORT: "ID… | A..B",
@@ -45,12 +45,12 @@ WORDS = {
 BENCH_ONLY = frozenset({BENCH})
 BENCH_OR_DRILL = frozenset({BENCH, DRILL})
 BENCH_OR_SWEEP = frozenset({BENCH, SWEEP})
-MAKES_LOAD = frozenset({BENCH, CAPACITY, DRILL, SWEEP})
-WATCHES = MAKES_LOAD | {WATCH}
+LOAD_COMMANDS = frozenset({BENCH, CAPACITY, DRILL, SWEEP})
+LOAD_OR_WATCH = LOAD_COMMANDS | {WATCH}
 MONITORING = frozenset({STATUS, WATCH})
 """Read-only commands that need no leader."""
-POLLS = MAKES_LOAD | MONITORING
-NEEDS_CLUSTER = POLLS | {CLEAN}
+POLLING_COMMANDS = LOAD_COMMANDS | MONITORING
+NEEDS_CLUSTER = POLLING_COMMANDS | {CLEAN}
 READS_RUNS = frozenset({RUNS, COMPARE, REPORT, REPLAY, EXPORT, CHECK})
 """Commands that work on saved runs and need no cluster."""
 EVERY_COMMAND = NEEDS_CLUSTER | {DEMO, WORKER} | READS_RUNS

@@ -9,17 +9,17 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from confman_tui.core.errors import UsageError
-from confman_tui.core.saved_text import decoded
+from confman_tui.core.saved_text import decode_text
 from confman_tui.settings import values
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.setting import Setting
 
 KEYS_TABLE, CONTEXTS_TABLE = "keys", "contexts"
-_IN_FILE = {
+_FILE_SETTINGS = {
     setting.name: setting for setting in SETTINGS if setting.in_file or not (setting.flag_only or setting.env_only)
 }
 _ALIASES = {setting.alias.removeprefix("--"): setting.name for setting in SETTINGS if setting.alias}
-_LARGEST = 1024 * 1024
+_MAX_FILE_BYTES = 1024 * 1024
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,12 +34,12 @@ class FileSettings:
 
 def read(path: Path) -> FileSettings:
     """Read the settings file; empty if it does not exist. Raise UsageError if it is unreadable or invalid."""
-    table = _by_name(str(path), read_toml(path, "settings file", 'users = 10 or tier = "large"') or {})
-    keys, contexts = _keys(path, table.pop(KEYS_TABLE, {})), _contexts(path, table.pop(CONTEXTS_TABLE, {}))
-    return FileSettings(_texts(str(path), table), keys, contexts)
+    table = _normalise_keys(str(path), read_toml(path, "settings file", 'users = 10 or tier = "large"') or {})
+    keys, contexts = _key_bindings(path, table.pop(KEYS_TABLE, {})), _contexts(path, table.pop(CONTEXTS_TABLE, {}))
+    return FileSettings(_flag_texts(str(path), table), keys, contexts)
 
 
-def _by_name(where: str, table: Mapping[str, object]) -> dict[str, object]:
+def _normalise_keys(where: str, table: Mapping[str, object]) -> dict[str, object]:
     """Respell each key as its flag. Raise UsageError for unknown and repeated keys."""
     named: dict[str, object] = {}
     for written, value in table.items():
@@ -47,14 +47,14 @@ def _by_name(where: str, table: Mapping[str, object]) -> dict[str, object]:
         name = _ALIASES.get(name, name)
         if name in named:
             raise UsageError(f"{where}: {name} is there twice; leave one of the two out")
-        if name not in (*_IN_FILE, KEYS_TABLE, CONTEXTS_TABLE):
-            raise UsageError(f"{where}: {_unknown(written)}")
+        if name not in (*_FILE_SETTINGS, KEYS_TABLE, CONTEXTS_TABLE):
+            raise UsageError(f"{where}: {_unknown_key_message(written)}")
         named[name] = value
     return named
 
 
-def _texts(where: str, table: Mapping[str, object]) -> dict[str, str]:
-    return {name: _text(where, _IN_FILE[name], value) for name, value in table.items()}
+def _flag_texts(where: str, table: Mapping[str, object]) -> dict[str, str]:
+    return {name: _flag_text(where, _FILE_SETTINGS[name], value) for name, value in table.items()}
 
 
 def _contexts(path: Path, tables: object) -> dict[str, dict[str, str]]:
@@ -66,17 +66,17 @@ def _contexts(path: Path, tables: object) -> dict[str, dict[str, str]]:
             where = f"{path} [contexts.{values.label(name)}]"
         except ValueError as error:
             raise UsageError(f"{path}: the name of a context {error}") from None
-        table = _by_name(where, written)
+        table = _normalise_keys(where, written)
         if misplaced := table.keys() & {"context", KEYS_TABLE, CONTEXTS_TABLE}:
             raise UsageError(f"{where}: {min(misplaced)} belongs at the top of the file, before the first context")
-        contexts[name] = _texts(where, table)
+        contexts[name] = _flag_texts(where, table)
     return contexts
 
 
 def read_toml(path: Path, what: str, example: str) -> dict[str, object] | None:
     """Read a TOML file; None if it is missing. A UsageError calls the file ``what`` and shows ``example``."""
     try:
-        return _document(path, read_text(path, what), what, example)
+        return _parse_toml(path, read_text(path, what), what, example)
     except (FileNotFoundError, NotADirectoryError):
         return None
     except OSError as error:
@@ -85,7 +85,7 @@ def read_toml(path: Path, what: str, example: str) -> dict[str, object] | None:
         raise UsageError(f"{path}: {error}") from error
 
 
-def _document(path: Path, text: str, what: str, example: str) -> dict[str, object]:
+def _parse_toml(path: Path, text: str, what: str, example: str) -> dict[str, object]:
     import tomllib  # imported here, since most users have no such file and the program starts faster without it
 
     try:
@@ -94,7 +94,7 @@ def _document(path: Path, text: str, what: str, example: str) -> dict[str, objec
         except tomllib.TOMLDecodeError as error:
             try:
                 # word processors write quotes and blanks that TOML doesn't know
-                return tomllib.loads("\n".join(map(values.plain, text.split("\n"))))
+                return tomllib.loads("\n".join(map(values.replace_lookalikes, text.split("\n"))))
             except tomllib.TOMLDecodeError:
                 why = f"is not TOML: {error}; a line looks like {example}"
                 raise UsageError(f"{path}: {why}") from None
@@ -109,37 +109,37 @@ def read_text(path: Path, what: str = "settings file") -> str:
         found = os.fstat(descriptor)
         if not stat.S_ISREG(found.st_mode):
             raise UsageError(f"{path}: is not a regular file")
-        if found.st_size > _LARGEST:
+        if found.st_size > _MAX_FILE_BYTES:
             raise UsageError(f"{path}: is larger than 1 MB, the limit for a {what}")
-        return decoded(os.read(descriptor, _LARGEST))
+        return decode_text(os.read(descriptor, _MAX_FILE_BYTES))
     finally:
         os.close(descriptor)
 
 
-def _unknown(name: str) -> str:
-    close = values.closest(name.lower().replace("_", "-"), _IN_FILE)
+def _unknown_key_message(name: str) -> str:
+    close = values.closest(name.lower().replace("_", "-"), _FILE_SETTINGS)
     hint = f"did you mean {close}? K" if close else "k"
-    known = ", ".join((*_IN_FILE, f"[{CONTEXTS_TABLE}.NAME]", f"[{KEYS_TABLE}]"))
-    return f"the key {values.shown(name)} is not known; {hint}nown keys: {known}"
+    known = ", ".join((*_FILE_SETTINGS, f"[{CONTEXTS_TABLE}.NAME]", f"[{KEYS_TABLE}]"))
+    return f"the key {values.quote_input(name)} is not known; {hint}nown keys: {known}"
 
 
-def _text(path: str, setting: Setting, value: object) -> str:
+def _flag_text(path: str, setting: Setting, value: object) -> str:
     """Convert a TOML value to the text that a flag would have, so that one parser serves all sources."""
     if isinstance(value, bool) and (setting.switch or values.OFF in setting.metavar):
         return str(value).lower()
-    if setting.listed and isinstance(value, list) and all(_plain(item) for item in value):
-        return ", ".join(map(_as_typed, value))
+    if setting.listed and isinstance(value, list) and all(_is_scalar(item) for item in value):
+        return ", ".join(map(_scalar_text, value))
     if setting.by_scenario and isinstance(value, dict):
-        return ",".join(_by_scenario(path, setting, value))
-    if _plain(value):
-        return _as_typed(value)
+        return ",".join(_scenario_prefixed_texts(path, setting, value))
+    if _is_scalar(value):
+        return _scalar_text(value)
     if setting.switch:
         raise UsageError(f"{path}: {setting.name}: must be true or false")
     array = " or an array of them" if setting.listed else ""
     raise UsageError(f"{path}: {setting.name}: must be a string or a number{array}")
 
 
-def _by_scenario(path: str, setting: Setting, table: dict[str, object]) -> list[str]:
+def _scenario_prefixed_texts(path: str, setting: Setting, table: dict[str, object]) -> list[str]:
     texts = []
     for name, value in table.items():
         values_of = value if isinstance(value, list) else [value]
@@ -150,15 +150,15 @@ def _by_scenario(path: str, setting: Setting, table: dict[str, object]) -> list[
     return texts
 
 
-def _plain(value: object) -> bool:
+def _is_scalar(value: object) -> bool:
     return isinstance(value, (str, int, float)) and not isinstance(value, bool)
 
 
-def _as_typed(value: object) -> str:
+def _scalar_text(value: object) -> str:
     return f"{value:.0f}" if isinstance(value, float) and value.is_integer() else str(value)
 
 
-def _keys(path: Path, table: object) -> dict[str, str]:
+def _key_bindings(path: Path, table: object) -> dict[str, str]:
     if not isinstance(table, dict):
         raise UsageError(f'{path}: {KEYS_TABLE}: must be a table: [{KEYS_TABLE}], then lines such as stop = "x"')
     keys: dict[str, str] = {}

@@ -18,7 +18,7 @@ Flags = Mapping[str, str | bool | Sequence[str]]
 _Layer = dict[str, Origin]
 
 _ENDPOINTS = ("nodes", "host", "demo")
-_OF_ONE_CLUSTER = frozenset(
+_CLUSTER_SPECIFIC = frozenset(
     (
         *_ENDPOINTS,
         *("system", "api-key", "user", "password", "cert", "key", "ca-file", "tls-server-name", "insecure"),
@@ -45,14 +45,14 @@ def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, pat
     if _names_cluster(typed) or _names_cluster(variables):
         in_file.pop("context", None)
     if flags.get("from-env"):
-        inherited = _general(in_file) | _general(variables)
+        inherited = _without_cluster_settings(in_file) | _without_cluster_settings(variables)
         system = (inherited | typed).get("system")
         return inherited | client_variables.read(environ, (system.text or "").strip().lower() if system else "", typed)
     if (name := (in_file | variables | typed).get("context")) is None:
         return in_file | variables | typed
     context = _context(name, file, path)
     if _names_cluster(context):
-        return _general(in_file) | context | _general(variables) | typed
+        return _without_cluster_settings(in_file) | context | _without_cluster_settings(variables) | typed
     # Without endpoints of its own, its name says nothing about the cluster of a saved run.
     return in_file | context | variables | typed | {"context": replace(name, text=None)}
 
@@ -69,11 +69,11 @@ def _names_cluster(layer: _Layer) -> bool:
     )
 
 
-def _general(layer: _Layer) -> _Layer:
+def _without_cluster_settings(layer: _Layer) -> _Layer:
     """Drop a source's cluster-specific settings if it names a cluster of its own."""
     if not _names_cluster(layer):
         return layer
-    return {name: origin for name, origin in layer.items() if name not in _OF_ONE_CLUSTER}
+    return {name: origin for name, origin in layer.items() if name not in _CLUSTER_SPECIFIC}
 
 
 def _context(chosen: Origin, file: FileSettings, path: Path | None) -> _Layer:
@@ -81,5 +81,5 @@ def _context(chosen: Origin, file: FileSettings, path: Path | None) -> _Layer:
     if name not in file.contexts:
         source = {Rank.FLAG: "--context", Rank.FILE: "context"}.get(chosen.rank, chosen.where)
         known = f"choose from {', '.join(file.contexts)}" if file.contexts else "add a table [contexts.NAME] to it"
-        raise UsageError(f"{source}: {values.shown(name)} is not a context in {path}; {known}")
+        raise UsageError(f"{source}: {values.quote_input(name)} is not a context in {path}; {known}")
     return {key: Origin(Rank.FILE, f"{path} [contexts.{name}]", text) for key, text in file.contexts[name].items()}

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
-BEGINNING: Final = "bench-"
+NAMESPACE_PREFIX: Final = "bench-"
 PROBE_NAMESPACE: Final = "bench-probe"
 REGISTER_NAMESPACE: Final = "bench-registers"
 """The namespace of the registers that ``--check-reads`` uses."""
@@ -42,15 +42,15 @@ TIERS: Final[Mapping[str, Tier]] = {
 }
 """The tiers by name. One name may begin with another one and a hyphen."""
 
-_OURS = rf"(?a)bench-(?:{'|'.join(TIERS)})-(?:\d{{3}}|owner)|{'|'.join(SHARED_NAMESPACES)}"
+_OUR_NAMESPACE_PATTERN = rf"(?a)bench-(?:{'|'.join(TIERS)})-(?:\d{{3}}|owner)|{'|'.join(SHARED_NAMESPACES)}"
 
 
 def is_ours(namespace: str) -> bool:
     """Return whether this program creates a namespace of this name; ``bench-mine`` is someone else's."""
-    return re.fullmatch(_OURS, namespace) is not None
+    return re.fullmatch(_OUR_NAMESPACE_PATTERN, namespace) is not None
 
 
-def namesakes(names: Iterable[str], tier: str) -> list[str]:
+def case_collisions(names: Iterable[str], tier: str) -> list[str]:
     """Return the names that differ only in case from a namespace that this tier uses."""
     lower = ((name, name.lower()) for name in names)
     return [name for name, ours in lower if name != ours and (is_of_tier(ours, tier) or ours in SHARED_NAMESPACES)]
@@ -60,7 +60,7 @@ def is_of_tier(namespace: str, tier: str) -> bool:
     return re.fullmatch(rf"(?a)bench-{re.escape(tier)}-(?:\d{{3}}|owner)", namespace) is not None
 
 
-def tier_and_rest(name: str) -> tuple[str, str] | None:
+def split_tier_prefix(name: str) -> tuple[str, str] | None:
     """Split a file name such as ``large-1mb-write-1u_stats.csv`` after its tier; None if it has none."""
     found = [tier for tier in TIERS if name.startswith(f"{tier}-")]
     tier = max(found, key=len, default=None)

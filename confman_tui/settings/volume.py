@@ -8,9 +8,9 @@ from confman_tui.core.errors import UsageError
 from confman_tui.settings.options import Settings
 from confman_tui.settings.setting import SWEEP
 from confman_tui.settings.tiers import TIERS
-from confman_tui.settings.values import size_words
+from confman_tui.settings.values import format_size
 
-MOST_BYTES = 2 * 1024**3
+MAX_UNCONFIRMED_BYTES = 2 * 1024**3
 """Per node: four times the largest tier with its own values."""
 
 
@@ -27,21 +27,21 @@ class Volume:
         return self.entries * self.value_bytes
 
     def __str__(self) -> str:
-        return f"{self.entries:,} keys of {size_words(self.value_bytes)}, {size_words(self.size)} on each node"
+        return f"{self.entries:,} keys of {format_size(self.value_bytes)}, {format_size(self.size)} on each node"
 
 
 class UnconfirmedVolumeError(UsageError):
-    """Seeding would write more than `MOST_BYTES`, and nobody has confirmed that."""
+    """Seeding would write more than `MAX_UNCONFIRMED_BYTES`, and nobody has confirmed that."""
 
     def __init__(self, volume: Volume) -> None:
         super().__init__(
-            f"seeding would write {volume}, and more than {size_words(MOST_BYTES)} needs --yes; "
+            f"seeding would write {volume}, and more than {format_size(MAX_UNCONFIRMED_BYTES)} needs --yes; "
             "or choose a smaller --tier, --payload or --entries"
         )
         self.volume = volume
 
 
-def largest(settings: Settings) -> Volume:
+def peak_volume(settings: Settings) -> Volume:
     """Return the most data that the tier, a series of payloads or a sweep will seed at once."""
     tier = TIERS[settings.tier]
     usual = tier.value_bytes or settings.payload_bytes
@@ -53,6 +53,6 @@ def largest(settings: Settings) -> Volume:
 
 def check(settings: Settings, confirmed_bytes: int = 0) -> None:
     """Raise UnconfirmedVolumeError if seeding exceeds the limit and what was confirmed in the TUI or by ``--yes``."""
-    volume = largest(settings)
-    if volume.size > max(MOST_BYTES, confirmed_bytes) and not (settings.yes or settings.read_only):
+    volume = peak_volume(settings)
+    if volume.size > max(MAX_UNCONFIRMED_BYTES, confirmed_bytes) and not (settings.yes or settings.read_only):
         raise UnconfirmedVolumeError(volume)

@@ -9,11 +9,11 @@ import re
 import secrets
 
 VARIABLE = "CONFMAN_BENCH_WORKER_TOKEN"
-LEAST_BYTES = 16
-_MOST_CHARACTERS = 1024
-_LEAST_DIFFERENT = 8
+MIN_BYTES = 16
+_MAX_CHARS = 1024
+_MIN_DISTINCT_BYTES = 8
 """16 random bytes have fewer only once in 10 ** 10 times; a repeated word always does."""
-_ALLOWED = (
+_REQUIREMENT_TEXT = (
     "must be at least 128 random bits: 32 or more hex digits (`openssl rand -hex 16`), or as much in base64 "
     "(`openssl rand -base64 24`)"
 )
@@ -25,15 +25,15 @@ def parse(text: str) -> str:
     Raise ValueError, without repeating the token, if it is malformed, too short or visibly not random.
     """
     text = text.strip()
-    if len(text) > _MOST_CHARACTERS:
-        raise ValueError(f"is longer than {_MOST_CHARACTERS} characters; it {_ALLOWED}")
+    if len(text) > _MAX_CHARS:
+        raise ValueError(f"is longer than {_MAX_CHARS} characters; it {_REQUIREMENT_TEXT}")
     token = _decoded(text)
     if token is None:
-        raise ValueError(f"is neither hex nor base64; it {_ALLOWED}")
-    if len(token) < LEAST_BYTES:
-        raise ValueError(f"has {len(token) * 8} bits; it {_ALLOWED}")
-    if len(set(token)) < _LEAST_DIFFERENT:
-        raise ValueError(f"is not random; it {_ALLOWED}")
+        raise ValueError(f"is neither hex nor base64; it {_REQUIREMENT_TEXT}")
+    if len(token) < MIN_BYTES:
+        raise ValueError(f"has {len(token) * 8} bits; it {_REQUIREMENT_TEXT}")
+    if len(set(token)) < _MIN_DISTINCT_BYTES:
+        raise ValueError(f"is not random; it {_REQUIREMENT_TEXT}")
     return token.hex()
 
 
@@ -48,5 +48,5 @@ def _decoded(text: str) -> bytes | None:
 
 
 @functools.cache
-def of_this_program() -> str:
-    return secrets.token_hex(LEAST_BYTES)
+def generated_token() -> str:
+    return secrets.token_hex(MIN_BYTES)

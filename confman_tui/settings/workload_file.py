@@ -38,7 +38,9 @@ def load_workload(source: str) -> Scenario:
         raise UsageError(f"--workload: {error}") from None
     document = read_toml(path, "workload file", 'users = 10 or duration = "30s"')
     if document is None:
-        raise UsageError(f"--workload: {values.shown(source)} is neither a file nor a preset ({', '.join(presets)})")
+        raise UsageError(
+            f"--workload: {values.quote_input(source)} is neither a file nor a preset ({', '.join(presets)})"
+        )
     try:
         return parse_workload(document, path.stem)
     except ValueError as error:
@@ -47,7 +49,10 @@ def load_workload(source: str) -> Scenario:
 
 def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
     """Build the scenario that a parsed file describes; ``stem`` is the file's name. Raises ValueError."""
-    given = {field: _within(field, FIELDS[field], value) for field, value in _known(document, FIELDS, "field").items()}
+    given = {
+        field: _parse_field(field, FIELDS[field], value)
+        for field, value in _normalise_keys(document, FIELDS, "field").items()
+    }
     if "operations" not in given:
         raise ValueError("the table [operations] is missing; it holds weights such as get = 95 and overwrite = 5")
     if "rate" in given and any(given.get("think_time", ())):
@@ -59,13 +64,15 @@ def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
         name=given.get("name") or name_from(stem),
         mix=given["operations"],
         keys=keys,
-        **{_RENAMED.get(field, field): value for field, value in given.items() if field in _OPTIONAL},
+        **{_ATTRIBUTE_BY_FIELD.get(field, field): value for field, value in given.items() if field in _OPTIONAL},
     )
-    pace = {_RENAMED.get(field, field): given[field] for field in ("users", "duration", "rate") if field in given}
+    pace = {
+        _ATTRIBUTE_BY_FIELD.get(field, field): given[field] for field in ("users", "duration", "rate") if field in given
+    }
     return scenarios.custom(workload, **pace)
 
 
-def _known(table: Mapping[str, object], known: Collection[str], what: str) -> dict[str, object]:
+def _normalise_keys(table: Mapping[str, object], known: Collection[str], what: str) -> dict[str, object]:
     """Normalise a table's keys. Raise ValueError for an unknown or repeated key."""
     found: dict[str, object] = {}
     for written, value in table.items():
@@ -78,12 +85,12 @@ def _known(table: Mapping[str, object], known: Collection[str], what: str) -> di
             if name in tuple(OperationKind):
                 raise ValueError(f"{name} belongs in the table [operations]")
             hint = f" (did you mean {close}?)" if (close := values.closest(name, known)) else ""
-            raise ValueError(f"unknown {what} {values.shown(written)}{hint}; allowed: {', '.join(known)}")
+            raise ValueError(f"unknown {what} {values.quote_input(written)}{hint}; allowed: {', '.join(known)}")
         found[name] = value
     return found
 
 
-def _within(field: str, parse: Callable[[Any], _T], value: object) -> _T:
+def _parse_field(field: str, parse: Callable[[Any], _T], value: object) -> _T:
     try:
         return parse(value)
     except ValueError as error:
@@ -113,11 +120,11 @@ def _weight(value: object) -> float:
     text = _text(value)
     weight = value if isinstance(value, float) else values.number(values.tidy(text).removesuffix("%").strip())
     if weight is None or not 0 <= weight <= _MAX_WEIGHT:
-        raise ValueError(f"{values.shown(text)} must be a weight from 0 to {_MAX_WEIGHT:,}")
+        raise ValueError(f"{values.quote_input(text)} must be a weight from 0 to {_MAX_WEIGHT:,}")
     return float(weight)
 
 
-def _positive(weights: Mapping[_T, float]) -> dict[_T, float]:
+def _positive_weights(weights: Mapping[_T, float]) -> dict[_T, float]:
     if not any(weights.values()):
         raise ValueError("at least one weight must be greater than 0")
     return {key: weight for key, weight in weights.items() if weight}
@@ -126,8 +133,10 @@ def _positive(weights: Mapping[_T, float]) -> dict[_T, float]:
 def _operations(table: object) -> dict[OperationKind, float]:
     if not isinstance(table, dict):
         raise ValueError("must be a table: [operations], then weights such as get = 95")
-    given = _known(table, tuple(OperationKind), "operation")
-    return _positive({kind: _within(kind, _weight, given[kind]) for kind in OperationKind if kind in given})
+    given = _normalise_keys(table, tuple(OperationKind), "operation")
+    return _positive_weights(
+        {kind: _parse_field(kind, _weight, given[kind]) for kind in OperationKind if kind in given}
+    )
 
 
 def _value_sizes(value: object) -> tuple[tuple[int, float], ...]:
@@ -139,15 +148,15 @@ def _value_sizes(value: object) -> tuple[tuple[int, float], ...]:
     weights: dict[int, float] = {}
     for written, weight in pairs:
         size = values.payload(_text(written))
-        weights[size] = weights.get(size, 0.0) + _within(values.shown(str(written)), _weight, weight)
-    return tuple(sorted(_positive(weights).items()))
+        weights[size] = weights.get(size, 0.0) + _parse_field(values.quote_input(str(written)), _weight, weight)
+    return tuple(sorted(_positive_weights(weights).items()))
 
 
 def _think_time(value: object) -> tuple[float, float]:
     texts = [_text(part) for part in (value if isinstance(value, list) else [value])]
     for text in texts:
         if values.number(values.tidy(text)):
-            raise ValueError(f'{values.shown(text)} needs a unit, as in "10ms" or "1s"')
+            raise ValueError(f'{values.quote_input(text)} needs a unit, as in "10ms" or "1s"')
     times = list(map(values.seconds(0.0, 60.0, "0 to 60 s", zero=True), texts))
     if len(times) not in (1, 2) or times[0] > times[-1]:
         raise ValueError('must be one time, or a minimum and a maximum such as ["10ms", "50ms"]')
@@ -158,7 +167,7 @@ def _name(text: str) -> str:
     name = values.tidy(text).lower().replace("_", "-")
     if not re.fullmatch(r"[a-z][a-z0-9-]*", name) or len(name) > _MAX_NAME:
         raise ValueError(
-            f"{values.shown(text)} must be up to {_MAX_NAME} letters (a-z), digits and hyphens, a letter first"
+            f"{values.quote_input(text)} must be up to {_MAX_NAME} letters (a-z), digits and hyphens, a letter first"
         )
     if _is_reserved(name):
         raise ValueError(f"{name} is the name of a built-in scenario or command; choose another")
@@ -174,7 +183,7 @@ def name_from(stem: str) -> str:
 
 def _is_reserved(name: str) -> bool:
     taken = (*scenarios.names(), *scenarios.GROUPS, scenarios.DRILL_NAME, "sweep", "watch", "capacity")
-    return scenarios.ran_as(name, 1) in {scenarios.ran_as(other, 1) for other in taken}
+    return scenarios.name_with_users(name, 1) in {scenarios.name_with_users(other, 1) for other in taken}
 
 
 FIELDS: Mapping[str, Callable[[object], Any]] = {
@@ -193,6 +202,11 @@ FIELDS: Mapping[str, Callable[[object], Any]] = {
     "lease_ttl": _scalar(values.seconds(2.0, 3600.0, "2 s to 1 h")),
     "routing": _scalar(values.choice(tuple(Routing))),
 }
-_RENAMED = {"value_size": "value_sizes", "think_time": "think_s", "lease_ttl": "lease_ttl_s", "duration": "duration_s"}
+_ATTRIBUTE_BY_FIELD = {
+    "value_size": "value_sizes",
+    "think_time": "think_s",
+    "lease_ttl": "lease_ttl_s",
+    "duration": "duration_s",
+}
 _OPTIONAL = ("distribution", "value_size", "list_size", "think_time", "watchers", "leases", "lease_ttl", "routing")
 """Fields whose defaults are those of `Workload`."""

@@ -33,17 +33,17 @@ from confman_tui.systems.vitals import HealthSeries
 
 _T = TypeVar("_T")
 
-_READING: Final = {"Accept": "application/json", "Accept-Encoding": "identity"}
-_WRITING: Final = {"Content-Type": "application/json"}
-_NONE: Final[dict[str, str]] = {}
+_READ_HEADERS: Final = {"Accept": "application/json", "Accept-Encoding": "identity"}
+_WRITE_HEADERS: Final = {"Content-Type": "application/json"}
+_NO_HEADERS: Final[dict[str, str]] = {}
 _CONTROLS: Final = bytes(range(32))
-_PLUS: Final = b"\\u002B"
+_ESCAPED_PLUS: Final = b"\\u002B"
 _MAX_TERM: Final = 2**63 - 1
 """Terms are signed 64-bit integers."""
-_MOST_PROBLEM_BYTES: Final = 64 * 1024
+_MAX_ERROR_BYTES: Final = 64 * 1024
 
 _DONE: Final = Outcome(Meaning.DONE, False)
-_OF_STATUS: Final = {
+_OUTCOME_BY_STATUS: Final = {
     200: _DONE,
     201: _DONE,
     204: _DONE,
@@ -52,7 +52,7 @@ _OF_STATUS: Final = {
     401: Outcome(Meaning.LOGIN, True),
     403: Outcome(Meaning.FORBIDDEN, True),
 }
-_OF_TITLE: Final = {
+_MEANING_BY_TITLE: Final = {
     "No leader available": (Meaning.NO_LEADER, True),
     # it may be committed later: when the followers are back
     "Replication failed": (Meaning.NOT_REPLICATED, False),
@@ -126,7 +126,7 @@ class Confman:
         return self
 
     def headers(self, secret: str) -> dict[str, str]:
-        return {"X-Api-Key": secret, **_READING} if secret else dict(_READING)
+        return {"X-Api-Key": secret, **_READ_HEADERS} if secret else dict(_READ_HEADERS)
 
     def login(self, account: Account) -> Request | None:
         """Return None: an API key needs no login."""
@@ -136,13 +136,13 @@ class Confman:
 
     def outcome(self, code: int, body: bytes | None) -> Outcome:
         """Classify a response. Errors are RFC 9457 problems, except routing and API key errors, which are empty."""
-        known = _OF_STATUS.get(code)
+        known = _OUTCOME_BY_STATUS.get(code)
         if known is not None:
             return known
-        title = _title(body)
+        title = _problem_title(body)
         if code in (503, 504) and title:
             # any other title is the read barrier's
-            return Outcome(*_OF_TITLE.get(title, (Meaning.BUSY, False)), title)
+            return Outcome(*_MEANING_BY_TITLE.get(title, (Meaning.BUSY, False)), title)
         if code == 404 and title:
             return Outcome(Meaning.MISSING, False, title)
         # A follower answers an empty 500 for a name beyond ASCII, which its Location can't contain.
@@ -169,7 +169,7 @@ class Confman:
     def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
         told = {"description": description, "owner": owner}
         body = json.dumps({name: text for name, text in told.items() if text is not None}, separators=(",", ":"))
-        return Request("PUT", namespace_path(namespace), body.encode(), _WRITING)
+        return Request("PUT", namespace_path(namespace), body.encode(), _WRITE_HEADERS)
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
         """Build a delete request. Keys written into a namespace that does not exist survive its deletion."""
@@ -183,14 +183,16 @@ class Confman:
         """List a namespace's entries. Confman omits values of 64 KB and more."""
         return _List(
             f"{namespace_path(namespace)}/config",
-            lambda item: Entry(namespace, _text(item, "key"), _text(item, "value")),
+            lambda item: Entry(namespace, _string_field(item, "key"), _string_field(item, "value")),
         )
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
         return _List(
             "/api/v1/namespaces",
             lambda item: Namespace(
-                _text(item, "path"), _text_or_none(item, "description"), _text_or_none(item, "owner")
+                _string_field(item, "path"),
+                _optional_string_field(item, "description"),
+                _optional_string_field(item, "owner"),
             ),
         )
 
@@ -210,11 +212,11 @@ class _Writer:
     """Builds writes, and checks that a response starts with the expected namespace and key."""
 
     method = "PUT"
-    headers: Mapping[str, str] = _WRITING
+    headers: Mapping[str, str] = _WRITE_HEADERS
 
     def __init__(self, namespace: str, beginning: str) -> None:
         self._path = entry_path(namespace, beginning)
-        self._head = _head(namespace, beginning)[:-2]
+        self._head = _response_prefix(namespace, beginning)[:-2]
 
     def __call__(self, rest: str, value: bytes) -> tuple[str, bytes, bytes]:
         return (
@@ -227,7 +229,7 @@ class _Writer:
         if body and body.startswith(proof) and body.endswith(b"}"):
             return True
         named = json.loads(proof[:-1] + b"}")
-        return _entry(body, named["namespace"], named["key"]) is not None
+        return _parse_entry(body, named["namespace"], named["key"]) is not None
 
 
 class _Read:
@@ -236,11 +238,11 @@ class _Read:
     __slots__ = ("_head", "_key", "_known", "_namespace", "_quote_at", "request")
 
     def __init__(self, namespace: str, key: str, known: KnownValue | None, compared: int) -> None:
-        self.request = Request("GET", entry_path(namespace, key), None, _NONE)
+        self.request = Request("GET", entry_path(namespace, key), None, _NO_HEADERS)
         self._namespace = namespace
         self._key = key
         self._known = known
-        self._head = _head(namespace, key)
+        self._head = _response_prefix(namespace, key)
         self._quote_at = 0
         if known is not None:
             self._head += b'"value":"'
@@ -254,16 +256,16 @@ class _Read:
                 if not at or body[at : at + 1] == b'"':
                     return True
             elif at:
-                body = body.replace(_PLUS, b"+")
+                body = body.replace(_ESCAPED_PLUS, b"+")
                 if body.startswith(self._head) and body[at : at + 1] == b'"':
                     return True
-        entry = _entry(body, self._namespace, self._key)
+        entry = _parse_entry(body, self._namespace, self._key)
         if entry is None or self._known is None:
             return entry is not None
         return bool(entry["value"] == self._known.first(self._known.size))
 
     def value(self, body: bytes) -> str | None:
-        entry = _entry(body, self._namespace, self._key)
+        entry = _parse_entry(body, self._namespace, self._key)
         if entry is None:
             raise ValueError("another key, or none")
         return str(entry["value"])
@@ -316,23 +318,23 @@ class _Count:
         yield sum(1 for _ in self._entry.finditer(self._tail))
 
 
-def _text(item: Any, name: str) -> str:
+def _string_field(item: Any, name: str) -> str:
     text = item[name]
     if not isinstance(text, str):
         raise TypeError(name)
     return text
 
 
-def _text_or_none(item: Any, name: str) -> str | None:
-    return None if item.get(name) is None else _text(item, name)
+def _optional_string_field(item: Any, name: str) -> str | None:
+    return None if item.get(name) is None else _string_field(item, name)
 
 
-def _head(namespace: str, key: str) -> bytes:
+def _response_prefix(namespace: str, key: str) -> bytes:
     name = json.dumps({"namespace": namespace, "key": key}, ensure_ascii=False, separators=(",", ":"))
     return name[:-1].encode("utf-8", "surrogatepass") + b","
 
 
-def _entry(body: bytes | None, namespace: str, key: str) -> dict[str, Any] | None:
+def _parse_entry(body: bytes | None, namespace: str, key: str) -> dict[str, Any] | None:
     try:
         entry = json.loads(body or b"")
     except (ValueError, RecursionError):
@@ -348,9 +350,9 @@ def _entry(body: bytes | None, namespace: str, key: str) -> dict[str, Any] | Non
     return entry if same else None
 
 
-def _title(body: bytes | None) -> str:
+def _problem_title(body: bytes | None) -> str:
     """Return the title of an RFC 9457 problem; empty if the body is none."""
-    if not body or len(body) > _MOST_PROBLEM_BYTES or not body.lstrip().startswith(b"{"):
+    if not body or len(body) > _MAX_ERROR_BYTES or not body.lstrip().startswith(b"{"):
         return ""
     try:
         document = json.loads(body)

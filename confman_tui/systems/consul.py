@@ -43,22 +43,22 @@ from confman_tui.systems.vitals import Vitals
 
 _T = TypeVar("_T")
 
-_NONE: Final[dict[str, str]] = {}
+_NO_HEADERS: Final[dict[str, str]] = {}
 _CONSISTENT: Final = "consistent"
-_ASKED: Final = {"": "?consistent", _CONSISTENT: "?consistent", "default": "", "stale": "?stale"}
+_QUERY_BY_CONSISTENCY: Final = {"": "?consistent", _CONSISTENT: "?consistent", "default": "", "stale": "?stale"}
 _VALUE: Final = b'"Value":"'
 _TRUE: Final = b"true"
-_LEADER: Final = Request("GET", "/v1/status/leader")
-_SERVERS: Final = Request("GET", "/v1/operator/raft/configuration?stale")
+_LEADER_REQUEST: Final = Request("GET", "/v1/status/leader")
+_SERVERS_REQUEST: Final = Request("GET", "/v1/operator/raft/configuration?stale")
 _SERVER_ID: Final = re.compile(r" ID:(\S+)")
-_STATUS_NEEDS: Final = "it needs a token with agent:read (--api-key or CONFMAN_BENCH_API_KEY)"
+_STATUS_PERMISSION_ADVICE: Final = "it needs a token with agent:read (--api-key or CONFMAN_BENCH_API_KEY)"
 _AGENT_RETRIES: Final = 4
-_REMEMBERED_POLLS: Final = 40
+_REFRESH_EVERY_POLLS: Final = 40
 """Term and voting status are re-read after this many polls without a change."""
-_EARLY_POLLS: Final = (1, 3, 7, 15)
+_EARLY_REFRESH_POLLS: Final = (1, 3, 7, 15)
 """They are also re-read at these polls: a restarted server learns only later that it has lost its vote."""
 
-_OF_STATUS: Final = {
+_OUTCOME_BY_STATUS: Final = {
     200: Outcome(Meaning.DONE, False),
     301: Outcome(Meaning.REJECTED, True),
     400: Outcome(Meaning.REJECTED, True),
@@ -66,7 +66,7 @@ _OF_STATUS: Final = {
     413: Outcome(Meaning.REJECTED, True),
     429: Outcome(Meaning.BUSY, True),
 }
-_OF_TEXT: Final = (
+_ERROR_MEANINGS: Final = (
     ("ACL not found", Meaning.LOGIN, True),
     ("Permission denied", Meaning.FORBIDDEN, True),
     ("No cluster leader", Meaning.NO_LEADER, True),
@@ -123,7 +123,7 @@ class Consul:
     )
     status_request = Request("GET", "/v1/agent/self")
     progress_request = Request("GET", "/v1/agent/self")
-    members_request = _SERVERS
+    members_request = _SERVERS_REQUEST
     members_rejoin = True
     signs = consul_health.SIGNS
     members_permission = "a token with operator:read"
@@ -156,11 +156,18 @@ class Consul:
             if "Server" in answer["Config"] and not answer["Config"]["Server"]:
                 name, version = line(answer["Config"]["NodeName"]), line(answer["Config"]["Version"])
                 return Status(
-                    False, False, 0, None, f"client agent {name}", version, proxy=True, connection_limit=_limit(answer)
+                    False,
+                    False,
+                    0,
+                    None,
+                    f"client agent {name}",
+                    version,
+                    proxy=True,
+                    connection_limit=_connection_limit(answer),
                 )
             raft, member = answer["Stats"]["raft"], answer["Member"]
             state, term, leader = raft["state"], raft["term"], answer["Stats"]["consul"]["leader_addr"]
-            address = f"{_host(member['Addr'])}:{member['Tags']['port']}"
+            address = f"{_bracket_ipv6(member['Addr'])}:{member['Tags']['port']}"
             votes = f"Suffrage:Voter ID:{answer['Config']['NodeID']} " in raft["latest_configuration"]
             learns = f"Suffrage:Nonvoter ID:{answer['Config']['NodeID']} " in raft["latest_configuration"]
             servers = tuple(map(line, _SERVER_ID.findall(raft["latest_configuration"])))
@@ -169,7 +176,7 @@ class Consul:
             outcome = self.outcome(code, body)
             if outcome.meaning in UNKNOWN_CLIENT:
                 denied = outcome.meaning is Meaning.FORBIDDEN
-                reason = f"{outcome.text}; {_STATUS_NEEDS}" if denied else self.facts.explain(outcome)
+                reason = f"{outcome.text}; {_STATUS_PERMISSION_ADVICE}" if denied else self.facts.explain(outcome)
                 raise StatusError(f"refuses to tell its status: {reason}", foreign=False) from None
             raise StatusError(described(code, body), foreign=True) from None
         if not (isinstance(term, str) and term.isascii() and term.isdigit() and len(term) < 20):
@@ -186,7 +193,7 @@ class Consul:
             identity=servers,
             learner=learns,
             vitals=consul_health.vitals_of(version, raft),
-            connection_limit=_limit(answer),
+            connection_limit=_connection_limit(answer),
         )
 
     def members(self, body: bytes) -> MemberList:
@@ -198,8 +205,8 @@ class Consul:
             )
         )
 
-    def status_reader(self) -> _Roles:
-        return _Roles(self)
+    def status_reader(self) -> _StatusReader:
+        return _StatusReader(self)
 
     def headers(self, secret: str) -> dict[str, str]:
         common = {"Accept": "application/json", "Accept-Encoding": "identity"}
@@ -219,9 +226,9 @@ class Consul:
             text = f"too many connections from this address ({self.facts.connection_limit_setting})"
         if code == 413:
             text = text.partition(". See ")[0]
-        if code in _OF_STATUS:
-            return _OF_STATUS[code]._replace(text=text if code != 200 else "")
-        for part, meaning, not_done in _OF_TEXT:
+        if code in _OUTCOME_BY_STATUS:
+            return _OUTCOME_BY_STATUS[code]._replace(text=text if code != 200 else "")
+        for part, meaning, not_done in _ERROR_MEANINGS:
             if part in text:
                 return Outcome(meaning, not_done, text)
         return Outcome(Meaning.FOREIGN, False, text)
@@ -317,13 +324,13 @@ class Consul:
         return _List(beginning, "keys", lambda key: int(not key.startswith(left_out)))
 
 
-def _limit(agent: Mapping[str, Any]) -> int | None:
+def _connection_limit(agent: Mapping[str, Any]) -> int | None:
     config = agent.get("DebugConfig")
     limit = config.get("HTTPMaxConnsPerClient") if isinstance(config, dict) else None
     return max(0, limit) if isinstance(limit, int) else None
 
 
-def _host(address: str) -> str:
+def _bracket_ipv6(address: str) -> str:
     return f"[{address}]" if ":" in address else address
 
 
@@ -331,7 +338,7 @@ def _path(key: str) -> str:
     return f"/v1/kv/{quote(key, safe='/')}"
 
 
-class _Roles:
+class _StatusReader:
     """Polls a server's role with small requests: ``/v1/status/leader`` and ``/v1/operator/raft``.
 
     Only ``/v1/agent/self`` (8 KB) has the term and the server's identity. It is read now and then, after a change,
@@ -342,7 +349,7 @@ class _Roles:
         self._consul = consul
         self.status_request = consul.status_request
         self._known: Status | None = None
-        self._polls = 0
+        self._polls_since_change = 0
         self._may_list = True
         self._errors = 0
 
@@ -350,13 +357,13 @@ class _Roles:
         asked, self.status_request = self.status_request, self._consul.status_request
         known = self._known
         if known is not None and known.proxy:
-            return self._of_client_agent(known, code, body)
-        if known is not None and asked is _LEADER:
-            self._polls += 1
+            return self._client_agent_status(known, code, body)
+        if known is not None and asked is _LEADER_REQUEST:
+            self._polls_since_change += 1
             if code != 200 or body.strip() != json.dumps(known.leader).encode():
-                self._polls = 0
+                self._polls_since_change = 0
                 return None
-        elif known is not None and asked is _SERVERS:
+        elif known is not None and asked is _SERVERS_REQUEST:
             try:
                 votes = [one["Voter"] for one in json.loads(body)["Servers"] if one["Address"] == known.member]
                 known = self._known = replace(known, ready=bool(votes), learner=bool(votes) and not any(votes))
@@ -365,22 +372,24 @@ class _Roles:
         else:
             known = self._known = self._consul.status(code, body)
             if known.proxy:
-                self.status_request = _LEADER
+                self.status_request = _LEADER_REQUEST
                 return None
             # without a leader, a server that has just started holds that request for 7 s
             if known.leader is not None and self._may_list:
-                self.status_request = _SERVERS
+                self.status_request = _SERVERS_REQUEST
                 return None
-        due = asked is _LEADER and (self._polls in _EARLY_POLLS or self._polls % _REMEMBERED_POLLS == 0)
+        due = asked is _LEADER_REQUEST and (
+            self._polls_since_change in _EARLY_REFRESH_POLLS or self._polls_since_change % _REFRESH_EVERY_POLLS == 0
+        )
         if known.ready and not (known.learner or due):
-            self.status_request = _LEADER
+            self.status_request = _LEADER_REQUEST
         if known.vitals is not None:
             self._known = replace(known, vitals=None)  # they are true only of this moment
         return known
 
-    def _of_client_agent(self, known: Status, code: int, body: bytes) -> Status | None:
+    def _client_agent_status(self, known: Status, code: int, body: bytes) -> Status | None:
         """Return a client agent's status, retrying errors: the agent tries another server each time."""
-        self.status_request = _LEADER
+        self.status_request = _LEADER_REQUEST
         if code != 200 and self._errors < _AGENT_RETRIES:
             self._errors += 1
             return None
@@ -391,7 +400,7 @@ class _Roles:
 
 class _Writer:
     method = "PUT"
-    headers: Mapping[str, str] = _NONE
+    headers: Mapping[str, str] = _NO_HEADERS
 
     def __init__(self, namespace: str, beginning: str) -> None:
         self._path = _path(f"{namespace}/{beginning}")
@@ -409,7 +418,7 @@ class _Read:
     __slots__ = ("_encoded", "_head", "_key", "_known", "request")
 
     def __init__(self, key: str, known: KnownValue | None, compared: int, consistency: str) -> None:
-        self.request = Request("GET", _path(key) + _ASKED[consistency], None, _NONE)
+        self.request = Request("GET", _path(key) + _QUERY_BY_CONSISTENCY[consistency], None, _NO_HEADERS)
         self._key = key
         self._known = known
         self._head = b'"Key":' + json.dumps(key, ensure_ascii=False).encode("utf-8", "surrogatepass") + b","

@@ -43,14 +43,14 @@ from confman_tui.systems.members import Member, MemberList
 _T = TypeVar("_T")
 
 _JSON: Final = {"Content-Type": "application/json"}
-_FROM_LEADER: Final = {**_JSON, "Grpc-Metadata-Hasleader": "true"}
+_REQUIRE_LEADER_HEADERS: Final = {**_JSON, "Grpc-Metadata-Hasleader": "true"}
 """With these, a leaderless node fails at once instead of after 7 s. Not for serializable reads or the status."""
 _LINEARIZABLE: Final = "linearizable"
 _SERIALIZABLE: Final = "serializable"
-_MOST_ERROR_BYTES: Final = 64 * 1024
-_PAGE: Final = 500
+_MAX_ERROR_BYTES: Final = 64 * 1024
+_PAGE_SIZE: Final = 500
 """Limited because a node builds each page in memory."""
-_KEYS_PAGE: Final = 10_000
+_KEYS_ONLY_PAGE_SIZE: Final = 10_000
 """A node walks the whole range for each page, so pages must be few."""
 _STATUS_DENIED: Final = "permission denied; it needs a --user, and in some etcd versions one with the root role"
 _SIZE_ADVICE: Final = "use smaller values, or raise etcd's --max-request-bytes"
@@ -61,7 +61,7 @@ _LIST: Final = re.compile(rb'"kvs"\s*:\s*(?=\[)')
 _VALUE: Final = b'"value":"'
 
 _DONE: Final = Outcome(Meaning.DONE, False)
-_OF_MESSAGE: Final = (
+_ERROR_MEANINGS: Final = (
     ("no leader", Meaning.NO_LEADER, True),
     # only reads are answered so
     ("leader changed", Meaning.NO_LEADER, True),
@@ -82,7 +82,7 @@ _OF_MESSAGE: Final = (
     ("larger than max", Meaning.REJECTED, True),
 )
 """Rows of: part of an error's message, its meaning, and whether a write was certainly not applied."""
-_WRONG_REQUEST: Final = (3, 5, 11, 12)
+_BAD_REQUEST_CODES: Final = (3, 5, 11, 12)
 """gRPC's InvalidArgument, NotFound, OutOfRange and Unimplemented."""
 
 
@@ -142,14 +142,14 @@ class Etcd:
     )
 
     def status(self, code: int, body: bytes) -> Status:
-        answer = _parsed(body)
+        answer = _json_object_or_empty(body)
         outcome = self.outcome(code, body)
         if outcome.meaning in UNKNOWN_CLIENT:
             reason = _STATUS_DENIED if "permission denied" in outcome.text else self.facts.explain(outcome)
             raise StatusError(f"refuses to tell its status: {reason}", foreign=False)
         header = answer.get("header")
         if code != 200 or not isinstance(header, dict) or "member_id" not in header or "version" not in answer:
-            raise StatusError(described(code, _message(answer).encode() or body), foreign=True)
+            raise StatusError(described(code, _error_message(answer).encode() or body), foreign=True)
         member, leader = str(header["member_id"]), str(answer.get("leader", "0"))
         # In an election the node's header can be a term ahead of its status.
         term = str(answer.get("raftTerm", header.get("raft_term", "0")))
@@ -163,27 +163,27 @@ class Etcd:
             leader if known else None,
             member,
             line(answer["version"]),
-            identity=(_hex(cluster),) if _is_number(cluster) else (),
+            identity=(_hex_id(cluster),) if _is_number(cluster) else (),
             learner=answer.get("isLearner") is True,
             vitals=etcd_health.vitals_of(answer),
         )
 
     def members(self, body: bytes) -> MemberList:
         """Parse the member list. A member has no name and no client URL until it has started."""
-        answer = _parsed(body)
+        answer = _json_object_or_empty(body)
         if answer["members"] and not any("ID" in member for member in answer["members"]):
             raise ValueError("a gRPC proxy lists itself instead of the members")
         members = tuple(
             Member(
-                id=_hex(member["ID"]),
-                name=line(member.get("name")) or _hex(member["ID"]),
+                id=_hex_id(member["ID"]),
+                name=line(member.get("name")) or _hex_id(member["ID"]),
                 raft_id=str(member["ID"]),
                 voter=not member.get("isLearner"),
                 client_urls=tuple(line(url, 300) for url in member.get("clientURLs", ())),
             )
             for member in answer["members"]
         )
-        return MemberList(members, _hex(answer["header"]["cluster_id"]))
+        return MemberList(members, _hex_id(answer["header"]["cluster_id"]))
 
     def status_reader(self) -> StatusReader:
         return self
@@ -198,7 +198,7 @@ class Etcd:
         return Request("POST", "/v3/auth/authenticate", body, _JSON)
 
     def token(self, body: bytes) -> str:
-        token = _parsed(body).get("token")
+        token = _json_object_or_empty(body).get("token")
         if not isinstance(token, str) or not token or line(token, 4096) != token:
             raise ValueError("no token")
         return token
@@ -207,14 +207,14 @@ class Etcd:
         """Classify a response by its message, since one status can mean "not applied" or "unknown"."""
         if code == 200:
             return _DONE
-        answer = _parsed(body)
-        text = _message(answer)
+        answer = _json_object_or_empty(body)
+        text = _error_message(answer)
         if not text and code == 400 and body:
             text = line(body[:200].decode("utf-8", "replace"), 100)
-        for part, meaning, not_done in _OF_MESSAGE:
+        for part, meaning, not_done in _ERROR_MEANINGS:
             if part in text:
                 return Outcome(meaning, not_done, f"NOSPACE, {text}" if meaning is Meaning.FULL else text)
-        if answer.get("code") in _WRONG_REQUEST:
+        if answer.get("code") in _BAD_REQUEST_CODES:
             return Outcome(Meaning.REJECTED, True, text)
         return Outcome(Meaning.BUSY if text and "code" in answer else Meaning.FOREIGN, False, text)
 
@@ -225,7 +225,7 @@ class Etcd:
         return _Writer(namespace, beginning)
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
-        puts = [{"key": _key(f"{one.namespace}/{one.key}"), "value": _key(one.value)} for one in entries]
+        puts = [{"key": _base64(f"{one.namespace}/{one.key}"), "value": _base64(one.value)} for one in entries]
         return _request("/v3/kv/txn", {"success": [{"request_put": put} for put in puts]})
 
     def read(
@@ -237,15 +237,15 @@ class Etcd:
         """Return None: a namespace is only a key prefix."""
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
-        which = _range(f"{namespace}/") if key is None else {"key": _key(f"{namespace}/{key}")}
+        which = _prefix_range(f"{namespace}/") if key is None else {"key": _base64(f"{namespace}/{key}")}
         return _request("/v3/kv/deleterange", which)
 
     def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
         """Build the transaction that Kubernetes sends, which reads the key if the comparison fails."""
-        name = {"key": _key(f"{namespace}/{key}")}
+        name = {"key": _base64(f"{namespace}/{key}")}
         transaction = {
             "compare": [{**name, "target": "MOD", "mod_revision": str(revision)}],
-            "success": [{"request_put": {**name, "value": _key(value)}}],
+            "success": [{"request_put": {**name, "value": _base64(value)}}],
             "failure": [{"request_range": name}],
         }
         return _request("/v3/kv/txn", transaction)
@@ -264,23 +264,23 @@ class Etcd:
         return _versioned(json.loads(body))
 
     def is_deleted(self, body: bytes) -> bool:
-        return isinstance(_parsed(body).get("header"), dict)
+        return isinstance(_json_object_or_empty(body).get("header"), dict)
 
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
         return _Entries(namespace, values)
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
-        return _Counted(
+        return _PrefixCounts(
             [f"{name}/" for name in among],
             lambda counts: [Namespace(name) for name, held in zip(among, counts, strict=True) if held],
         )
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
         others = [f"{name}/" for name in without if name.startswith(beginning)]
-        return _Counted((beginning, *others), lambda counts: [counts[0] - sum(counts[1:])])
+        return _PrefixCounts((beginning, *others), lambda counts: [counts[0] - sum(counts[1:])])
 
 
-def _key(text: str) -> str:
+def _base64(text: str) -> str:
     return b64encode(text.encode("utf-8", "surrogatepass")).decode()
 
 
@@ -289,19 +289,19 @@ def _versioned(range_response: Mapping[str, Any]) -> Versioned:
     return Versioned(int(found[0]["mod_revision"]), text_of(found[0].get("value", ""))) if found else Versioned(0)
 
 
-def _range(beginning: str) -> dict[str, str]:
+def _prefix_range(beginning: str) -> dict[str, str]:
     if not beginning:
         return {"key": _NULL, "range_end": _NULL}
-    return {"key": _key(beginning), "range_end": _key(beginning[:-1] + chr(ord(beginning[-1]) + 1))}
+    return {"key": _base64(beginning), "range_end": _base64(beginning[:-1] + chr(ord(beginning[-1]) + 1))}
 
 
 def _request(path: str, body: Mapping[str, object]) -> Request:
-    return Request("POST", path, json.dumps(body).encode(), _FROM_LEADER)
+    return Request("POST", path, json.dumps(body).encode(), _REQUIRE_LEADER_HEADERS)
 
 
 class _Writer:
     method = "POST"
-    headers: Mapping[str, str] = _FROM_LEADER
+    headers: Mapping[str, str] = _REQUIRE_LEADER_HEADERS
 
     def __init__(self, namespace: str, beginning: str) -> None:
         key = f"{namespace}/{beginning}".encode("utf-8", "surrogatepass")
@@ -317,7 +317,7 @@ class _Writer:
     def is_done(self, body: bytes | None, proof: bytes) -> bool:
         if body and body.startswith(proof) and body.endswith(b"}}"):
             return True
-        header = _parsed(body).get("header")
+        header = _json_object_or_empty(body).get("header")
         return isinstance(header, dict) and "revision" in header
 
 
@@ -327,9 +327,9 @@ class _Read:
     __slots__ = ("_encoded", "_head", "_key", "_known", "request")
 
     def __init__(self, namespace: str, key: str, known: KnownValue | None, compared: int, serializable: bool) -> None:
-        self._key = _key(f"{namespace}/{key}").encode()
+        self._key = _base64(f"{namespace}/{key}").encode()
         body = b'{"key":"' + self._key + (b'","serializable":true}' if serializable else b'"}')
-        self.request = Request("POST", "/v3/kv/range", body, _JSON if serializable else _FROM_LEADER)
+        self.request = Request("POST", "/v3/kv/range", body, _JSON if serializable else _REQUIRE_LEADER_HEADERS)
         self._known = known
         self._head = b'"kvs":[{"key":"' + self._key + b'"'
         self._encoded = None if known is None else EncodedValue(known, compared)
@@ -345,7 +345,7 @@ class _Read:
         return value is not None and (self._known is None or value == self._known.first(self._known.size))
 
     def value(self, body: bytes) -> str | None:
-        answer = _parsed(body)
+        answer = _json_object_or_empty(body)
         if not isinstance(answer.get("header"), dict):
             raise ValueError("no answer of etcd")
         found = answer.get("kvs")
@@ -359,29 +359,33 @@ class _Read:
 class _Entries:
     def __init__(self, namespace: str, values: bool) -> None:
         self._namespace = namespace
-        self._asked = {**_range(f"{namespace}/"), "limit": _PAGE if values else _KEYS_PAGE, "keys_only": not values}
+        self._query = {
+            **_prefix_range(f"{namespace}/"),
+            "limit": _PAGE_SIZE if values else _KEYS_ONLY_PAGE_SIZE,
+            "keys_only": not values,
+        }
         self.request: Request | None = None
-        self._turn()
+        self._start_page()
 
-    def _turn(self) -> None:
-        self.request = _request("/v3/kv/range", self._asked)
-        self._before = b""
+    def _start_page(self) -> None:
+        self.request = _request("/v3/kv/range", self._query)
+        self._bytes_before_list = b""
         self._parser: ListParser | None = None
         self._found = 0
 
     def feed(self, data: bytes) -> Iterator[Entry]:
         if self._parser is None:
-            self._before += data
-            begun = _LIST.search(self._before)
+            self._bytes_before_list += data
+            begun = _LIST.search(self._bytes_before_list)
             if begun is None:
-                if len(self._before) > _MOST_ERROR_BYTES:
+                if len(self._bytes_before_list) > _MAX_ERROR_BYTES:
                     raise ValueError("no list")
                 return
             self._parser = ListParser(part=True)
-            data = self._before[begun.end() :]
+            data = self._bytes_before_list[begun.end() :]
         for item in self._parser.feed(data):
             self._found += 1
-            self._asked["key"] = b64encode(b64decode(item["key"], validate=True) + b"\0").decode()
+            self._query["key"] = b64encode(b64decode(item["key"], validate=True) + b"\0").decode()
             yield Entry(self._namespace, self._name(item["key"]), text_of(item.get("value", "")))
 
     def _name(self, key: str) -> str:
@@ -393,39 +397,39 @@ class _Entries:
     def end(self) -> Sequence[Entry]:
         if self._parser is not None:
             self._parser.close()
-        elif not isinstance(_parsed(self._before).get("header"), dict):
+        elif not isinstance(_json_object_or_empty(self._bytes_before_list).get("header"), dict):
             raise ValueError("no list")
         self.request = None
-        if self._found == self._asked["limit"]:
-            self._turn()
+        if self._found == self._query["limit"]:
+            self._start_page()
         return ()
 
 
-class _Counted(Generic[_T]):
+class _PrefixCounts(Generic[_T]):
     """Counts the keys under several prefixes in one transaction, and passes the counts to ``make``."""
 
     def __init__(self, beginnings: Sequence[str], make: Callable[[Sequence[int]], Sequence[_T]]) -> None:
         self._beginnings = len(beginnings)
         self._make = make
-        body = {"success": [{"request_range": {**_range(one), "count_only": True}} for one in beginnings]}
+        body = {"success": [{"request_range": {**_prefix_range(one), "count_only": True}} for one in beginnings]}
         self.request: Request | None = _request("/v3/kv/txn", body)
         self._body = b""
 
     def feed(self, data: bytes) -> Sequence[_T]:
         self._body += data
-        if len(self._body) > _MOST_ERROR_BYTES:
+        if len(self._body) > _MAX_ERROR_BYTES:
             raise ValueError("no numbers")
         return ()
 
     def end(self) -> Sequence[_T]:
         self.request = None
-        answers = _parsed(self._body).get("responses")
+        answers = _json_object_or_empty(self._body).get("responses")
         if not isinstance(answers, list) or len(answers) != self._beginnings:
             raise ValueError("no numbers")
         return self._make([int(one["response_range"].get("count", 0)) for one in answers])
 
 
-def _parsed(body: bytes | None) -> dict[str, Any]:
+def _json_object_or_empty(body: bytes | None) -> dict[str, Any]:
     try:
         answer = json.loads(body or b"")
     except (ValueError, RecursionError):
@@ -433,14 +437,14 @@ def _parsed(body: bytes | None) -> dict[str, Any]:
     return answer if isinstance(answer, dict) else {}
 
 
-def _message(answer: dict[str, Any]) -> str:
+def _error_message(answer: dict[str, Any]) -> str:
     """Return an error's message, which version 3.4 calls ``error`` and a streaming call nests there."""
     if isinstance(answer.get("error"), dict):
         answer = answer["error"]
     return line(answer.get("message") or answer.get("error"), 100).removeprefix("etcdserver: ")
 
 
-def _hex(number: object) -> str:
+def _hex_id(number: object) -> str:
     if not _is_number(str(number)):
         raise ValueError("an ID is not a number")
     return f"{int(str(number)):x}"

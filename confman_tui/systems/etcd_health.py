@@ -45,7 +45,7 @@ def vitals_of(status: Mapping[str, Any]) -> Vitals:
     )
 
 
-def _read_served(code: int, body: bytes) -> bool | None:
+def _quorum_read_succeeded(code: int, body: bytes) -> bool | None:
     """Return whether a quorum confirmed the read; None if unclear.
 
     A refusal counts, since etcd checks permissions afterwards. ``/health`` does the same, but on 3.4 appends to the
@@ -60,7 +60,7 @@ def _healthy(code: int, body: bytes) -> bool | None:
     return code == 200 if b'"health"' in body and b"ALARM" not in body else None
 
 
-def _hash_of(body: bytes) -> tuple[int, int]:
+def _parse_hashkv(body: bytes) -> tuple[int, int]:
     response = dict(json.loads(body))
     return int(response.get("compact_revision", 0)), int(response["hash"])
 
@@ -69,10 +69,11 @@ _JSON: Final = {"Content-Type": "application/json"}
 _COUNT_UNUSED_KEY: Final = b'{"key":"YmVuY2gtaGVhbHRoLWNoZWNr","count_only":true}'
 """The key is ``bench-health-check``."""
 SIGNS: Final = Signs(
-    serves=Sign(Request("POST", "/v3/kv/range", _COUNT_UNUSED_KEY, _JSON), _read_served),
+    serves=Sign(Request("POST", "/v3/kv/range", _COUNT_UNUSED_KEY, _JSON), _quorum_read_succeeded),
     serves_without_status=Sign(Request("GET", "/health"), _healthy),
     responds=Sign(Request("GET", "/version"), lambda code, body: code == 200 and b'"etcdserver"' in body),
     data_hash=DataHash(
-        lambda revision: Request("POST", "/v3/maintenance/hashkv", b'{"revision":"%d"}' % revision, _JSON), _hash_of
+        lambda revision: Request("POST", "/v3/maintenance/hashkv", b'{"revision":"%d"}' % revision, _JSON),
+        _parse_hashkv,
     ),
 )

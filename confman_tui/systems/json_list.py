@@ -9,8 +9,8 @@ from typing import Any, Final
 
 ITEM_CHARACTERS: Final = 1024 * 1024
 """The size limit of one item. Values of 64 KB and more are not listed, and a character takes at most six."""
-_BLANK = " \t\r\n"
-_OF_NUMBERS = "0123456789.eE+-"
+_WHITESPACE = " \t\r\n"
+_NUMBER_CHARS = "0123456789.eE+-"
 """``0.`` would be parsed as 0 and a rest, but may become 0.5 with the next bytes."""
 
 
@@ -20,21 +20,21 @@ class ListParser:
     def __init__(self, *, part: bool = False) -> None:
         """Create a parser. With ``part``, the list is inside a larger document, and what follows it is ignored."""
         self._part = part
-        self._bytes = codecs.getincrementaldecoder("utf-8")()
-        self._item = json.JSONDecoder().raw_decode
+        self._utf8_decoder = codecs.getincrementaldecoder("utf-8")()
+        self._decode_item = json.JSONDecoder().raw_decode
         self._text = ""
         self._begun = False
         self._ended = False
-        self._separated = True
-        self._any = False
+        self._expects_item = True
+        self._has_items = False
 
     def feed(self, data: bytes) -> Iterator[Any]:
         """Yield the items that these bytes complete. Raise ValueError if they are not a JSON list."""
-        self._text += self._bytes.decode(data)
+        self._text += self._utf8_decoder.decode(data)
         place = 0
         text = self._text
         while True:
-            while place < len(text) and text[place] in _BLANK:
+            while place < len(text) and text[place] in _WHITESPACE:
                 place += 1
             if place == len(text):
                 break
@@ -46,17 +46,17 @@ class ListParser:
             elif not self._begun:
                 self._begun = True
                 place += 1
-            elif letter == "]" and not (self._separated and self._any):
+            elif letter == "]" and not (self._expects_item and self._has_items):
                 self._ended = True
                 place += 1
-            elif not self._separated:
+            elif not self._expects_item:
                 if letter != ",":
                     raise ValueError("no comma between two items")
-                self._separated = True
+                self._expects_item = True
                 place += 1
             else:
                 try:
-                    item, after = self._item(text, place)
+                    item, after = self._decode_item(text, place)
                 except json.JSONDecodeError:
                     if len(text) - place > ITEM_CHARACTERS:
                         raise
@@ -64,13 +64,13 @@ class ListParser:
                 if after - place > ITEM_CHARACTERS:
                     raise ValueError("an item is larger than any key with its value in a list")
                 # A number may continue in the next bytes, unlike an item that ends with a bracket or a quote.
-                if not isinstance(item, (dict, list, str)) and not text[after:].strip(_OF_NUMBERS):
+                if not isinstance(item, (dict, list, str)) and not text[after:].strip(_NUMBER_CHARS):
                     break
-                place, self._separated, self._any = after, False, True
+                place, self._expects_item, self._has_items = after, False, True
                 yield item
         self._text = text[place:]
 
     def close(self) -> None:
-        self._bytes.decode(b"", final=True)
+        self._utf8_decoder.decode(b"", final=True)
         if not self._ended:
             raise ValueError("the list is cut short")

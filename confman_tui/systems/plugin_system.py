@@ -73,7 +73,7 @@ def request_of(request: object) -> Request:
     return Request(request.method.upper(), path, body.encode() if isinstance(body, str) else body, headers)
 
 
-def _result_of(steps: public.Steps[Any], body: bytes) -> Any:
+def _run_single_step(steps: public.Steps[Any], body: bytes) -> Any:
     """Run a plug-in method that yields one request, given its successful response's body. Raises ValueError."""
     try:
         next(steps)
@@ -85,7 +85,7 @@ def _result_of(steps: public.Steps[Any], body: bytes) -> Any:
     raise ValueError("the plug-in yields more than one request")
 
 
-def _check(plugin: public.Plugin) -> None:
+def _validate_plugin(plugin: public.Plugin) -> None:
     key = "/".join(_SAMPLE_KEY)
     for method in ("status", "get", "keys", "members", "setup", "login"):
         if plugin.supports(method) and not inspect.isgeneratorfunction(getattr(plugin, method)):
@@ -131,17 +131,17 @@ class PluginSystem:
         )
         series = {key: (Series(one, ms=1000.0 if "_seconds" in one else 1.0),) for key, one in plugin.metrics.items()}
         self.metrics = Metrics(plugin.metrics_path, series)
-        _check(plugin)
+        _validate_plugin(plugin)
         self.status_request = _StatusReader(self).status_request
         # `OffersSigns`, `Swaps` and `ListsMembers` are recognized by their attributes.
         if plugin.reads_need_leader:
-            self.signs = Signs(Sign(self.read(*_SAMPLE_KEY).request, self._read_served, as_client=True))
+            self.signs = Signs(Sign(self.read(*_SAMPLE_KEY).request, self._quorum_read_succeeded, as_client=True))
         if plugin.supports("swap"):
             self.swap = self._swap
         if plugin.supports("members"):
             self.members_request = request_of(next(plugin.members()))
 
-    def _read_served(self, code: int, body: bytes) -> bool | None:
+    def _quorum_read_succeeded(self, code: int, body: bytes) -> bool | None:
         """Return whether a read was served; None for a refusal, which the node may have decided alone."""
         meaning = self.outcome(code, body).meaning
         if meaning is Meaning.DONE:
@@ -164,7 +164,7 @@ class PluginSystem:
         return None if self.facts.takes_key else request_of(next(self.plugin.login(account.user, account.password)))
 
     def token(self, body: bytes) -> str:
-        if not isinstance(token := _result_of(self.plugin.login("", ""), body), str):
+        if not isinstance(token := _run_single_step(self.plugin.login("", ""), body), str):
             raise ValueError("no token")
         return token
 
@@ -198,7 +198,7 @@ class PluginSystem:
         return None
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
-        return self._key_by_key() if key is None else request_of(self.plugin.delete(f"{namespace}/{key}"))
+        return self._unsupported() if key is None else request_of(self.plugin.delete(f"{namespace}/{key}"))
 
     def _swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
         return request_of(self.plugin.swap(f"{namespace}/{key}", revision, value))
@@ -214,10 +214,10 @@ class PluginSystem:
             Versioned(0) if value is None else Versioned(self.plugin.revision(public.Response(200, body)) or 0, value)
         )
 
-    def _key_by_key(self, *_: object, **__: object) -> NoReturn:
+    def _unsupported(self, *_: object, **__: object) -> NoReturn:
         raise NotImplementedError("confman_tui.clients.key_by_key does this for plug-ins")
 
-    entries = namespaces = count = members = _key_by_key
+    entries = namespaces = count = members = _unsupported
 
 
 class _StatusReader:
@@ -252,7 +252,7 @@ class _StatusReader:
                     self._send_next(self._steps.send(cached))
             except StopIteration as end:
                 self._restart()
-                return _status_of(end.value)
+                return _convert_status(end.value)
         except Exception as error:
             self._restart()
             if isinstance(error, public.PluginError):
@@ -275,7 +275,7 @@ def member_list(found: Sequence[public.Member], endpoints: int) -> MemberList | 
                 f"the cluster has {len(found)} members, {voters} of them voters, and --nodes has {endpoints}"
             )
         return None
-    named = [(_name_of(one.id) or "", one) for one in found]
+    named = [(_printable_id(one.id) or "", one) for one in found]
     return MemberList(
         tuple(
             Member(id, line(one.name) or id, id, bool(one.voter), (line(one.url, 200),) * bool(one.url))
@@ -284,13 +284,13 @@ def member_list(found: Sequence[public.Member], endpoints: int) -> MemberList | 
     )
 
 
-def _name_of(value: str | int | None) -> str | None:
+def _printable_id(value: str | int | None) -> str | None:
     return None if value is None else line(str(value), 200) or None
 
 
-def _status_of(said: public.NodeStatus) -> Status:
-    own = _name_of(said.id)
-    leader = None if said.not_ready else _name_of(said.leader) or (own if said.is_leader else None)
+def _convert_status(said: public.NodeStatus) -> Status:
+    own = _printable_id(said.id)
+    leader = None if said.not_ready else _printable_id(said.leader) or (own if said.is_leader else None)
     if own is None and leader is not None:
         if said.is_leader is None:
             raise public.PluginError("the plug-in's NodeStatus needs id or is_leader")
@@ -339,7 +339,7 @@ class _Read:
         return value is not None and self._size in (None, len(value)) and value.startswith(self._start)
 
     def value(self, body: bytes) -> str | None:
-        value = _result_of(self._get(self._key), body)
+        value = _run_single_step(self._get(self._key), body)
         if not isinstance(value, str | bytes | None):
             raise ValueError(f"the plug-in's get returns {type(value).__name__}, not str")
         return value.decode("utf-8", "replace") if isinstance(value, bytes) else value

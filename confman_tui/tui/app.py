@@ -15,9 +15,9 @@ from textual.command import Provider
 from textual.dom import DOMNode
 from textual.screen import Screen
 
-from confman_tui.checks.durability.finding import broken_words
-from confman_tui.results.late_phantoms import late_words
-from confman_tui.results.thresholds.words import failure_words
+from confman_tui.checks.durability.finding import violations_text
+from confman_tui.results.late_phantoms import late_phantoms_text
+from confman_tui.results.thresholds.words import threshold_failure_text
 from confman_tui.session import event_text
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import (
@@ -42,18 +42,18 @@ from confman_tui.tui import updates
 from confman_tui.tui.actions.dialogs import DialogActions
 from confman_tui.tui.actions.faults import FaultActions
 from confman_tui.tui.actions.history import HistoryActions
-from confman_tui.tui.actions.leaving import LeavingActions
+from confman_tui.tui.actions.leaving import QuitActions
 from confman_tui.tui.actions.runs import RunActions
 from confman_tui.tui.actions.view import ViewActions
-from confman_tui.tui.base_app import TOGETHER_S, Panes
+from confman_tui.tui.base_app import GRAPH_WAIT_S, Panes
 from confman_tui.tui.command_palette import ActionProvider
-from confman_tui.tui.keys.availability import why_not
+from confman_tui.tui.keys.availability import why_unavailable
 from confman_tui.tui.keys.hints import CHOOSE_RUN
-from confman_tui.tui.keys.table import LIVE, RUN, Action, KeyTable, display
+from confman_tui.tui.keys.table import LIVE, RUN_PREFIX, Action, KeyTable, display
 from confman_tui.tui.lag import LagMeter
-from confman_tui.tui.log import deferred_words
+from confman_tui.tui.log import deferred_text
 from confman_tui.tui.mailbox import EventsArrived, QuitRequested
-from confman_tui.tui.run_fit import RunFit
+from confman_tui.tui.run_fit import WindowFitter
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.keybar import KeyBar
@@ -61,16 +61,16 @@ from confman_tui.tui.widgets.scenario_table import ScenarioTable
 
 TICK_S = 0.25
 """Minimum time between two redraws of gauges and counters."""
-STEADY_S = 1.2
+STEADY_REDRAW_S = 1.2
 """The longest wait for a redraw during a steady run. Such a run is otherwise redrawn only on a new sample, because each
 redraw delays this process's load by some milliseconds."""
 TIMELINE_TICKS, SECOND_TICKS, IDLE_TICKS = 2, 4, 8
 """Ticks between redraws: of the timeline while it changes, of everything else, and of charts while idle."""
 
-Dispatched = dict[tuple[str, tuple[object, ...]], Action]
+ActionsByCommand = dict[tuple[str, tuple[object, ...]], Action]
 
 
-def dispatched(table: KeyTable) -> Dispatched:
+def actions_by_command(table: KeyTable) -> ActionsByCommand:
     return {textual_actions.parse(action.command)[1:]: action for action in table.actions}
 
 
@@ -85,36 +85,36 @@ def bindings(table: KeyTable) -> list[BindingType]:
 
 
 class ConfmanApp(
-    RunActions, FaultActions, ViewActions, DialogActions, HistoryActions, LeavingActions, inherit_bindings=False
+    RunActions, FaultActions, ViewActions, DialogActions, HistoryActions, QuitActions, inherit_bindings=False
 ):
     """The dashboard app for a session. `run` returns the exit code; ``crash`` holds an unexpected exception."""
 
     COMMANDS: ClassVar[set[type[Provider] | Callable[[], type[Provider]]]] = {ActionProvider}
     BINDINGS: ClassVar[list[BindingType]] = bindings(LIVE)
-    DISPATCHED: Dispatched = dispatched(LIVE)
+    ACTIONS_BY_COMMAND: ActionsByCommand = actions_by_command(LIVE)
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
         super().__init__(session, options, lag=lag)
         self._loop_of_app: asyncio.AbstractEventLoop | None = None
         self._early_quit: QuitRequested | None = None
-        self.DISPATCHED = dispatched(self.TABLE)
-        for action in self.TABLE.actions:
-            if action.key and action.id.startswith(RUN) and action.id not in LIVE.by_id:  # a locustfile's
+        self.ACTIONS_BY_COMMAND = actions_by_command(self.KEY_TABLE)
+        for action in self.KEY_TABLE.actions:
+            if action.key and action.id.startswith(RUN_PREFIX) and action.id not in LIVE.by_id:  # a locustfile's
                 self.bind(action.key, action.command, description=action.label, show=False)
         self._ticks = 0
-        self.run_fit = RunFit(self.window)
+        self.window_fitter = WindowFitter(self.window)
 
     # -- life -------------------------------------------------------------------------------------------------------
 
     def on_mount(self) -> None:
-        self.theme_changed_signal.subscribe(self, lambda theme: self._remember(theme.name))
+        self.theme_changed_signal.subscribe(self, lambda theme: self._save_theme(theme.name))
         self.renderer.start()
         self._lag.start()
         self.set_interval(TICK_S, self._tick)
         if self.options.ends_after_s is not None:
-            self.set_timer(self.options.ends_after_s, self.leave)
+            self.set_timer(self.options.ends_after_s, self.begin_quit)
         self.session.start(self.mailbox.put)
-        for action in self.TABLE.actions:
+        for action in self.KEY_TABLE.actions:
             if self.options.keymap.get(action.id) == "":
                 key = display(action.key)
                 text = f"{action.label}: no key, since [keys] gives {key} to another action; {action.id} there sets one"
@@ -128,7 +128,7 @@ class ConfmanApp(
         self._lag.stop()
         self.renderer.close()
 
-    def _remember(self, theme: str) -> None:
+    def _save_theme(self, theme: str) -> None:
         if self.options.remember_theme is not None and theme != self.options.theme:
             self.options.remember_theme(theme)
 
@@ -141,104 +141,104 @@ class ConfmanApp(
         with suppress(RuntimeError):
             self._loop_of_app.call_soon_threadsafe(self.post_message, QuitRequested(exit_code))
 
-    def request_leave(self, exit_code: int) -> None:
+    def request_quit_now(self, exit_code: int) -> None:
         """Quit immediately, as a second ``q`` does; safe in signal handlers."""
         if self._loop_of_app is not None:
             with suppress(RuntimeError):
                 self._loop_of_app.call_soon_threadsafe(self.post_message, QuitRequested(exit_code, at_once=True))
 
     def on_quit_requested(self, message: QuitRequested) -> None:
-        self.forced_exit = message.exit_code or self.forced_exit
+        self.signal_exit_code = message.exit_code or self.signal_exit_code
         if message.at_once:
-            self.leave_at_once()
+            self.quit_now()
         else:
-            self.leave()
+            self.begin_quit()
 
     # -- events and time --------------------------------------------------------------------------------------------
 
     def on_events_arrived(self, message: EventsArrived) -> None:
         """Apply the new events to the state, and draw what changed."""
         news = sampled = False
-        for at, event in self.arrived():
+        for at, event in self.take_events():
             self.history.apply(event)
             news = updates.apply(self.state, event, at) or news
             sampled = sampled or isinstance(event, SampleRecorded)
-            self.run_fit.take(event, self.state)
+            self.window_fitter.apply(event, self.state)
             self.announce(event)
-        if self.is_over:
-            self.finish()
+        if self.session_ended:
+            self.close_app()
         elif news:
             self.draw_soon()
         elif sampled:
             # All at once: with text and graphs apart, Textual would compose and write the screen three times, and
             # requests of the load wait for this thread each time.
             self.draw(Panes.GRAPHS)
-            self.renderer.together(lambda: self.draw(Panes.TEXT | Panes.LANES), TOGETHER_S)
+            self.renderer.deliver_together(lambda: self.draw(Panes.TEXT | Panes.LANES), GRAPH_WAIT_S)
         elif message.draw_gauges:
             self.draw()
 
-    def arrived(self) -> Iterable[tuple[float, Event]]:
+    def take_events(self) -> Iterable[tuple[float, Event]]:
         """Return (time, event) for each event since the last call, oldest first."""
         now = self.options.clock()
         return [(now, event) for event in self.mailbox.take()]
 
     @property
-    def is_over(self) -> bool:
+    def session_ended(self) -> bool:
         return self.state.phase is Phase.CLOSED
 
     def announce(self, event: Event) -> None:
         """Show a toast for an important event, or open the dialog that the event calls for."""
         if isinstance(event, NoticeGiven) and self.closing_since is not None:
-            self.last_words.append(event.text)
+            self.shutdown_problems.append(event.text)
         if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
-            self.say(event.text, "error" if event.level is Level.ERROR else "warning")
+            self.toast(event.text, "error" if event.level is Level.ERROR else "warning")
         elif isinstance(event, VerificationEnded) and event.result.failed:
-            self.say(f"{event.scenario}: {broken_words(event.result)}", "error")
+            self.toast(f"{event.scenario}: {violations_text(event.result)}", "error")
         elif isinstance(event, LateWritesFound):
-            self.say(late_words(event.scenario, event.keys), "error")
-        elif isinstance(event, VerificationEnded) and event.result.missed:
-            self.say(f"The acknowledged writes of {event.scenario} were not checked: {event.result.note}", "warning")
-        elif isinstance(event, GeneratorLimitReached) and not self.state.searching:
+            self.toast(late_phantoms_text(event.scenario, event.keys), "error")
+        elif isinstance(event, VerificationEnded) and event.result.inconclusive:
+            self.toast(f"The acknowledged writes of {event.scenario} were not checked: {event.result.note}", "warning")
+        elif isinstance(event, GeneratorLimitReached) and not self.state.searching_capacity:
             tip = f". Try {event.bound.advice}" if event.bound.advice else ""
-            self.say(f"The generator is the limit, not the cluster: {event.bound.reason}{tip}", "warning")
-        elif isinstance(event, ThresholdsChanged) and not self.state.searching:
+            self.toast(f"The generator is the limit, not the cluster: {event.bound.reason}{tip}", "warning")
+        elif isinstance(event, ThresholdsChanged) and not self.state.searching_capacity:
             for threshold in event.broken:
-                self.say(f"{event.scenario}: {failure_words(threshold)}", "warning")
+                self.toast(f"{event.scenario}: {threshold_failure_text(threshold)}", "warning")
         elif isinstance(event, RunDeferred | DeferredRunDropped):
-            self.say(f"{deferred_words(event, self.shown_key('stop'))}.")
+            self.toast(f"{deferred_text(event, self.shown_key('stop'))}.")
         elif isinstance(event, SweepRefused):
-            self.say(self._refused_words(event), "warning")
+            self.toast(self._sweep_refusal_text(event), "warning")
         elif self.closing_since is not None:
             return  # nobody reads a dialog now
         elif isinstance(event, ConfirmationNeeded):
-            self.ask_to_seed(event.volume)
+            self.confirm_seeding(event.volume)
         elif isinstance(event, DrillEnded):
             self.action_rounds()
         elif isinstance(event, SeriesEnded) or (isinstance(event, SeriesStepEnded) and not event.series.points):
             self.action_series()
 
-    def _refused_words(self, event: SweepRefused) -> str:
+    def _sweep_refusal_text(self, event: SweepRefused) -> str:
         again = self.shown_key("sweep")
         way = f"{again} takes larger sizes"
         if event.seeded < event.held:
             way = f"{self.shown_key('put_back')} resets the data, {way}"
-        return f"{clean(event_text.refused_words(event)).capitalize()}: {way}."
+        return f"{clean(event_text.sweep_refusal_text(event)).capitalize()}: {way}."
 
     def _tick(self) -> None:
         self._ticks += 1
         steady = self.state.steady and self.closing_since is None
         moving = not steady and (
-            self.state.busy or self.state.open_window is not None or self.closing_since is not None
+            self.state.busy or self.state.open_downtime is not None or self.closing_since is not None
         )
         whole = self._ticks % SECOND_TICKS == 0
         # during a steady run, each new second is drawn when it comes
-        due = whole and not (steady and self.loop_time() - self._drawn < STEADY_S)
+        due = whole and not (steady and self.loop_time() - self._text_drawn_at < STEADY_REDRAW_S)
         if moving or due:
             self.on_events_arrived(EventsArrived(draw_gauges=True))
         self.watch_leaving()
         if whole:
-            self.session.note_screen_lag(self._lag.worst())
-        if self.held is None and not self.is_over:
+            self.session.report_tui_lag(self._lag.worst())
+        if self.frozen_frame is None and not self.session_ended:
             if due and (self.state.busy or self._ticks % IDLE_TICKS == 0):
                 self.draw(Panes.CHARTS)
             elif moving and self._ticks % TIMELINE_TICKS == 0:
@@ -254,16 +254,16 @@ class ConfmanApp(
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Return True if the action is available, None if not now, False if its key has another meaning now."""
-        asked = self.DISPATCHED.get((action, parameters))
+        asked = self.ACTIONS_BY_COMMAND.get((action, parameters))
         if asked is None:
             return super().check_action(action, parameters)
         if asked.id in ("retry", "revive") and (asked.id == "retry") != (self.state.phase is Phase.OFFLINE):
             return False
-        return True if self.why_not(asked.id) is None else None
+        return True if self.why_unavailable(asked.id) is None else None
 
-    def why_not(self, action: str) -> str | None:
+    def why_unavailable(self, action: str) -> str | None:
         """Return a sentence that says why the action is unavailable now, or None if it is available."""
-        return why_not(action, self.circumstances())
+        return why_unavailable(action, self.key_context())
 
     async def run_action(
         self,
@@ -275,31 +275,31 @@ class ConfmanApp(
         if await super().run_action(action, default_namespace, namespaces):
             return True
         _, name, parameters = textual_actions.parse(action) if isinstance(action, str) else action
-        asked = self.DISPATCHED.get((name, parameters))
+        asked = self.ACTIONS_BY_COMMAND.get((name, parameters))
         by_key = default_namespace is self
         if asked is None or (by_key and self.check_action(name, parameters) is False):
             return False
-        reason = self.why_not(asked.id)
+        reason = self.why_unavailable(asked.id)
         if reason is not None:
-            self.say(reason, "warning")
+            self.toast(reason, "warning")
         return True
 
     async def on_key_bar_pressed(self, message: KeyBar.Pressed) -> None:
         if message.action == CHOOSE_RUN:
             self.action_choose_run()
         else:
-            await self.run_action(self.TABLE.by_id[message.action].command)
+            await self.run_action(self.KEY_TABLE.by_id[message.action].command)
 
     async def on_scenario_table_row_started(self, message: ScenarioTable.RowStarted) -> None:
-        name, known = message.scenario, self.TABLE.by_id
-        action = "suite" if name is None else name if name in known else f"{RUN}{name}"
+        name, known = message.scenario, self.KEY_TABLE.by_id
+        action = "suite" if name is None else name if name in known else f"{RUN_PREFIX}{name}"
         if action in known:
             await self.run_action(known[action].command)
         elif "workload" in known:
             await self.run_action("workload")
 
     async def on_last_event_opened(self) -> None:
-        await self.run_action(self.TABLE.by_id["filter"].command)
+        await self.run_action(self.KEY_TABLE.by_id["filter"].command)
 
     def on_scenario_table_row_opened(self, message: ScenarioTable.RowOpened) -> None:
         self.show_details(message.scenario)

@@ -13,7 +13,7 @@ from textual.notifications import SeverityLevel
 from textual.screen import Screen
 from textual.types import CSSPathType
 
-from confman_tui.cluster.watched import Watched
+from confman_tui.cluster.watched import WatchSummary
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.settings.scenarios import CATALOGUE
@@ -22,20 +22,20 @@ from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.history.history import History
-from confman_tui.tui.keys.availability import Circumstances
+from confman_tui.tui.keys.availability import KeyContext
 from confman_tui.tui.keys.hints import KeyHint, hints, start_keys
 from confman_tui.tui.keys.keymap import check_keymap
-from confman_tui.tui.keys.table import LIVE, RUN, KeyTable, with_locustfiles
+from confman_tui.tui.keys.table import LIVE, RUN_PREFIX, KeyTable, with_locustfiles
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import Mailbox
 from confman_tui.tui.screens.dashboard import Dashboard
 from confman_tui.tui.start_options import UiOptions
-from confman_tui.tui.state import UiState, initial
+from confman_tui.tui.state import UiState, initial_state
 from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import CrashKeepingApp, write_only_changes
 
-LEAST_GAP_S = 0.05
-TOGETHER_S = 0.1
+MIN_REDRAW_GAP_S = 0.05
+GRAPH_WAIT_S = 0.1
 """How long a sample's text waits for its graphs, so that both appear together."""
 
 STYLES = Path(__file__).parent / "styles"
@@ -57,17 +57,17 @@ class BaseApp(CrashKeepingApp):
     TITLE = "confman-tui"
     CSS_PATH: ClassVar[CSSPathType | None] = [STYLES / "dashboard.tcss", STYLES / "dialogs.tcss"]
     ALLOW_SELECT = False
-    TABLE: KeyTable = LIVE
+    KEY_TABLE: KeyTable = LIVE
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
         options = replace(options, keymap=check_keymap(options.keymap))
-        terminal.drop_misleading(os.environ)
+        terminal.drop_misleading_variables(os.environ)
         super().__init__()
         self.session = session
         self.options = options
         if options.locustfiles:
-            self.TABLE = with_locustfiles(options.locustfiles, options.keymap)
-        self.state = self.first_state()
+            self.KEY_TABLE = with_locustfiles(options.locustfiles, options.keymap)
+        self.state = self.initial_state()
         self.history = History()
         self.window = TimeWindow(span=60.0)
         self.mailbox = Mailbox(self.post_message)
@@ -78,12 +78,12 @@ class BaseApp(CrashKeepingApp):
         self.drill_plan = (options.drill_fault, options.drill_rounds)
         self.sweep_sizes = options.sweep_sizes
         """Key counts that the next sweep's dialog suggests."""
-        self.held: Frame | None = None
+        self.frozen_frame: Frame | None = None
         """The frame that the panes keep showing while the view is frozen."""
         self.closing_since: float | None = None
         self._lag = lag or LagMeter()
-        self._drawn = 0.0
-        self._draw_waits = False
+        self._text_drawn_at = 0.0
+        self._draw_scheduled = False
         self.set_keymap(options.keymap)
         write_only_changes()
         if options.theme in self.available_themes:
@@ -92,89 +92,89 @@ class BaseApp(CrashKeepingApp):
     def get_default_screen(self) -> Screen[None]:
         return self.dashboard
 
-    def first_state(self) -> UiState:
+    def initial_state(self) -> UiState:
         scenarios = (*self.options.locustfiles, *CATALOGUE)
-        catalogue = [replace(scenario, key=self.shown_key(f"{RUN}{scenario.name}")) for scenario in scenarios]
+        catalogue = [replace(scenario, key=self.shown_key(f"{RUN_PREFIX}{scenario.name}")) for scenario in scenarios]
         if self.options.workload is not None:
             # first, so that it is selected, and visible in a table that scrolls
             catalogue.insert(0, replace(self.options.workload, key=self.shown_key("workload")))
-        state = initial(catalogue)
-        state.keys = self.options.keymap
-        state.watched = Watched() if self.options.watches else None
+        state = initial_state(catalogue)
+        state.keymap = self.options.keymap
+        state.watched = WatchSummary() if self.options.read_only else None
         state.drill_row.scenario = replace(state.drill_row.scenario, key=self.shown_key("drill"))
         return state
 
     def shown_key(self, action: str) -> str:
         """Return an action's key as it is displayed; empty if this app lacks the action."""
-        return self.TABLE.shown_key(action, self.options.keymap)
+        return self.KEY_TABLE.shown_key(action, self.options.keymap)
 
-    def offered(self) -> tuple[KeyHint, ...]:
-        return hints(self.circumstances(), self.options.keymap, self.TABLE)
+    def key_hints(self) -> tuple[KeyHint, ...]:
+        return hints(self.key_context(), self.options.keymap, self.KEY_TABLE)
 
-    def say(self, text: str, severity: SeverityLevel = "information") -> None:
+    def toast(self, text: str, severity: SeverityLevel = "information") -> None:
         self.notify(clean(text, 300), severity=severity, timeout=5, markup=False)
 
     def copy(self, text: str, what: str) -> None:
         """Copy the text to the clipboard, and report the outcome in a toast that calls the text ``what``."""
-        if terminal.copied_by_tmux(text):
-            self.say(f"Copied: {what}")
+        if terminal.copy_via_tmux(text):
+            self.toast(f"Copied: {what}")
         elif terminal.has_no_clipboard():
-            self.say("This terminal has no clipboard for programs.", "warning")
+            self.toast("This terminal has no clipboard for programs.", "warning")
         else:
             self.copy_to_clipboard(text)
-            self.say(f"Sent to the terminal's clipboard: {what}")
+            self.toast(f"Sent to the terminal's clipboard: {what}")
 
     def action_repaint(self) -> None:
         """Repaint the whole terminal, after another program has written over it."""
         self.refresh(layout=True)
 
-    def circumstances(self) -> Circumstances:
+    def key_context(self) -> KeyContext:
         board = self.dashboard
-        return Circumstances(
+        return KeyContext(
             self.state,
-            held=self.held is not None,
-            other_graph=board.other_graph,
+            frozen=self.frozen_frame is not None,
+            has_hidden_graph=board.has_hidden_graph,
             table_is_a_page=board.table_is_a_page,
             graphs_shown=board.graphs_shown,
             log_shown=board.plan is None or board.plan.log > 0,
             live=self.window.live,
-            leaving=self.closing_since is not None,
+            quitting=self.closing_since is not None,
             selected=board.selected(self.state),
         )
 
     def frame(self) -> Frame:
-        behind = None if self.held is None else self.state.events - self.held.state.events
+        behind = None if self.frozen_frame is None else self.state.events - self.frozen_frame.state.events
         now = self.options.clock()
         return Frame(self.state, self.history, now, behind, self._lag.worst(), self.closing_since)
 
     def draw_soon(self) -> None:
         """Draw everything now, or once `MIN_REDRAW_GAP_S` has passed since the last redraw."""
-        gap = self.loop_time() - self._drawn
-        if gap >= LEAST_GAP_S:
+        gap = self.loop_time() - self._text_drawn_at
+        if gap >= MIN_REDRAW_GAP_S:
             self.draw(Panes.ALL)
-        elif not self._draw_waits:
-            self._draw_waits = True
-            self.set_timer(LEAST_GAP_S - gap, lambda: self.draw(Panes.ALL))
+        elif not self._draw_scheduled:
+            self._draw_scheduled = True
+            self.set_timer(MIN_REDRAW_GAP_S - gap, lambda: self.draw(Panes.ALL))
 
     def draw(self, panes: Panes = Panes.TEXT) -> None:
         """Draw these panes, even below a dialog, so that the cluster's state stays current."""
         if Panes.TEXT in panes:
-            self._draw_waits = False
+            self._draw_scheduled = False
         board = self.dashboard
         if not (self.is_running and board.is_attached):
             return
         live = self.frame()
-        shown = self.held or live
+        shown = self.frozen_frame or live
         axis = self.window.axis(shown.now)
         with self.batch_update():
             if Panes.TEXT in panes:
-                self._drawn = self.loop_time()
-                board.show(shown, live, self.offered())
+                self._text_drawn_at = self.loop_time()
+                board.show(shown, live, self.key_hints())
             if Panes.LANES in panes:
                 board.show_timeline(shown, axis)
             if Panes.GRAPHS in panes:
-                for graph in board.seen_graphs():
-                    graph.show(graph.over(axis, shown.history, shown.state.names))
+                for graph in board.visible_graphs():
+                    graph.show(graph.builder_for(axis, shown.history, shown.state.names))
                 board.show_histogram(shown)
 
     @staticmethod

@@ -27,5 +27,5 @@ class Batch:
         return f"{self.names.index(name) + 1} of {len(self.names)}" if together else ""
 
     @property
-    def ended(self) -> int:
-        return len({result.of_scenario for result in self.results})
+    def ended_count(self) -> int:
+        return len({result.catalogue_name for result in self.results})

@@ -7,7 +7,7 @@ from confman_tui.results.tables.model import Tone
 from confman_tui.session.events import Level
 from confman_tui.tui.charts.palette import role_colors, term_color
 
-_MEANINGS: dict[bool, dict[str, str]] = {
+_COLORS_BY_MEANING: dict[bool, dict[str, str]] = {
     True: {
         "serves": role_colors(True)["good"],
         "follows": "#c9ced6",
@@ -67,10 +67,10 @@ STATE_HELP = {
 def state_color(state: NodeState, dark: bool) -> str:
     if state not in _STATE_MEANINGS:
         return role_colors(dark)["dim"]
-    return _MEANINGS[dark][_STATE_MEANINGS[state]]
+    return _COLORS_BY_MEANING[dark][_STATE_MEANINGS[state]]
 
 
-class Look:
+class ThemeStyles:
     """The text styles of the dark or the light theme, by meaning."""
 
     def __init__(self, dark: bool) -> None:
@@ -79,12 +79,12 @@ class Look:
         self.dim = roles["dim"]
         self.text = roles["text"]
         self.strong = "bold $foreground"
-        self.good = _MEANINGS[dark]["serves"]
-        self.warn = _MEANINGS[dark]["waits"]
-        self.alarm = _MEANINGS[dark]["lost"]
+        self.good = _COLORS_BY_MEANING[dark]["serves"]
+        self.warn = _COLORS_BY_MEANING[dark]["waits"]
+        self.alarm = _COLORS_BY_MEANING[dark]["lost"]
         self.band = roles["band"]
         """The colour of write downtime in graphs."""
-        self.accent = _MEANINGS[dark]["elected"]
+        self.accent = _COLORS_BY_MEANING[dark]["elected"]
 
     def term(self, term: int | None) -> str:
         return term_color(term, self.dark)

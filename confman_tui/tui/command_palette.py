@@ -18,16 +18,16 @@ class ActionProvider(Provider):
         return f"key {cast(BaseApp, self.app).shown_key(action)}"
 
     @property
-    def _offered(self) -> tuple[Action, ...]:
-        return tuple(action for action in cast(BaseApp, self.app).TABLE.actions if action.id != "palette")
+    def _actions(self) -> tuple[Action, ...]:
+        return tuple(action for action in cast(BaseApp, self.app).KEY_TABLE.actions if action.id != "palette")
 
     async def discover(self) -> Hits:
-        for action in self._offered:
+        for action in self._actions:
             yield DiscoveryHit(action.help, partial(self.app.run_action, action.command), help=self._key(action.id))
 
     async def search(self, query: str) -> Hits:
         matcher = self.matcher(query)
-        for action in self._offered:
+        for action in self._actions:
             if (score := matcher.match(action.help)) > 0:
                 do = partial(self.app.run_action, action.command)
                 yield Hit(score, matcher.highlight(action.help), do, help=self._key(action.id))

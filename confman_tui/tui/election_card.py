@@ -9,24 +9,24 @@ from textual.content import Content
 
 from confman_tui.checks.client_stall import worst_stall
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.results.account import stuck_words
+from confman_tui.results.account import stalled_writes_text
 from confman_tui.results.tables import election_words
 from confman_tui.tui import numbers
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean, fit, wrap
 
 STEPS = tuple((word, glyph, field) for (field, word), glyph in zip(election_words.STEPS, "░▒▓█▃", strict=True))
 """For each step: its name, the glyph that fills the bar up to the step, and its field of `Election`."""
-MOST_BAR = 72
-_BACK = STEPS[-1][0]
+MAX_BAR_WIDTH = 72
+_LAST_STEP = STEPS[-1][0]
 _STEPS_WIDTH = sum(len(f"{glyph} {word} 0.00 s  ") for word, glyph, _ in STEPS)
 _INDENT = "  "
-_MOST_REASONS = 6
+_MAX_EVIDENCE_LINES = 6
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class ElectionStep:
     """One observed step of an election."""
 
     word: str
@@ -35,11 +35,15 @@ class Step:
     """Seconds since the election's origin."""
 
 
-def steps_of(election: Election) -> list[Step]:
-    return [Step(word, glyph, after) for word, glyph, field in STEPS if (after := getattr(election, field)) is not None]
+def observed_steps(election: Election) -> list[ElectionStep]:
+    return [
+        ElectionStep(word, glyph, after)
+        for word, glyph, field in STEPS
+        if (after := getattr(election, field)) is not None
+    ]
 
 
-def awaited(election: Election) -> tuple[str, str]:
+def awaited_step(election: Election) -> tuple[str, str]:
     """Return name and glyph of the first step not yet observed, or of the first write if all were."""
     missing = ((word, glyph) for word, glyph, field in STEPS[:-1] if getattr(election, field) is None)
     return next(missing, STEPS[3][:2])
@@ -47,17 +51,19 @@ def awaited(election: Election) -> tuple[str, str]:
 
 def seconds_of(election: Election) -> float:
     """Return the seconds from the election's origin to its last known step, agreement included."""
-    last = max((step.after_s for step in steps_of(election)), default=0.0)
+    last = max((step.after_s for step in observed_steps(election)), default=0.0)
     return max(last, election.agree_s or 0.0)
 
 
-def bar(election: Election, width: int, look: Look, *, whole_s: float = 0.0, now: float | None = None) -> Content:
+def bar(
+    election: Election, width: int, look: ThemeStyles, *, full_bar_s: float = 0.0, now: float | None = None
+) -> Content:
     """Draw the steps to scale: ``width`` cells stand for ``full_bar_s`` or, if that is 0, for the whole election. An
     ongoing election's bar extends to ``now``."""
     ends = [(STEPS[place][:2], end) for place, end in election_words.step_ends(election).items()]
     if now is not None:
-        ends.append((awaited(election), max([now - election.origin, *(after for _, after in ends)])))
-    whole = whole_s or max((after for _, after in ends), default=0.0)
+        ends.append((awaited_step(election), max([now - election.origin, *(after for _, after in ends)])))
+    whole = full_bar_s or max((after for _, after in ends), default=0.0)
     if whole <= 0 or width < 1:
         return Content("")
     spans: list[tuple[str, str]] = []
@@ -65,24 +71,24 @@ def bar(election: Election, width: int, look: Look, *, whole_s: float = 0.0, now
     for (word, glyph), after in ends:
         end = min(round(after / whole * width), width)
         if end > drawn:
-            spans.append((glyph * (end - drawn), look.good if word == _BACK else look.band))
+            spans.append((glyph * (end - drawn), look.good if word == _LAST_STEP else look.band))
             drawn = end
     return Content.assemble(*spans)
 
 
-def step_words(
-    election: Election, width: int, look: Look, *, ongoing: bool = False, last: tuple[str, str] = ("", "")
+def step_lines(
+    election: Election, width: int, look: ThemeStyles, *, ongoing: bool = False, last: tuple[str, str] = ("", "")
 ) -> list[Content]:
     """Return each step with its glyph and its seconds, then ``last`` (text, style), wrapped to ``width``."""
     parts = [
         (f"{step.glyph} ", f"{step.word} {numbers.short_seconds(step.after_s)}", step.word)
-        for step in steps_of(election)
+        for step in observed_steps(election)
     ]
     if ongoing:
-        word, glyph = awaited(election)
+        word, glyph = awaited_step(election)
         parts.append((f"{glyph} ", f"{word} …", word))
     pieces = [
-        Content.assemble((glyph, look.good if word == _BACK else look.band), (words, look.text))
+        Content.assemble((glyph, look.good if word == _LAST_STEP else look.band), (words, look.text))
         for glyph, words, word in parts
     ]
     if last[0]:
@@ -113,11 +119,11 @@ def outcome(election: Election, names: Mapping[str, str], *, ongoing: bool = Fal
     return f"→ {'still leader' if election.stalled else name_of(election.new_leader, names)}{term}"
 
 
-def gap_words(election: Election) -> str:
-    return ", ".join(str(part) for part in (_downtime_words(election), worst_stall([election])) if part)
+def downtime_and_stall_text(election: Election) -> str:
+    return ", ".join(str(part) for part in (_downtime_text(election), worst_stall([election])) if part)
 
 
-def _downtime_words(election: Election) -> str:
+def _downtime_text(election: Election) -> str:
     gap = election.without_writes_s
     if gap is not None:
         return f"{numbers.short_seconds(gap)} write downtime"
@@ -126,19 +132,19 @@ def _downtime_words(election: Election) -> str:
 
 def text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
     """Return the whole card as one line of plain text, for the clipboard and for small terminals."""
-    steps = ", ".join(f"{step.word} {numbers.short_seconds(step.after_s)}" for step in steps_of(election))
+    steps = ", ".join(f"{step.word} {numbers.short_seconds(step.after_s)}" for step in observed_steps(election))
     head = ("" if election.stalled else "election after ") + cause(election, names)
     if election.cause is ElectionCause.SPURIOUS:
         head = f"spurious election, {name_of(election.old_leader, names)}"
     head += f" {outcome(election, names, ongoing=ongoing)}"
-    words = [head, *([gap] if (gap := gap_words(election)) else []), *([steps] if steps else [])]
+    words = [head, *([gap] if (gap := downtime_and_stall_text(election)) else []), *([steps] if steps else [])]
     line = ": ".join([words[0], ", ".join(words[1:])]) if len(words) > 1 else words[0]
-    return clean("; ".join([line, *([why] if (why := _why(election, names)) else [])]))
+    return clean("; ".join([line, *([why] if (why := _evidence_text(election, names)) else [])]))
 
 
-def _why(election: Election, names: Mapping[str, str]) -> str:
+def _evidence_text(election: Election, names: Mapping[str, str]) -> str:
     """Return the evidence for the cause (an injected fault needs none), and the stalled writes."""
-    stuck = stuck_words(election, lambda node: name_of(node, names)) if election.stuck_writes else ""
+    stuck = stalled_writes_text(election, lambda node: name_of(node, names)) if election.stuck_writes else ""
     return "; ".join(filter(None, ("" if election.fault is not None else election.evidence, stuck)))
 
 
@@ -146,7 +152,7 @@ def card(
     election: Election,
     names: Mapping[str, str],
     width: int,
-    look: Look,
+    look: ThemeStyles,
     *,
     head: Content | None = None,
     now: float | None = None,
@@ -154,7 +160,7 @@ def card(
     """Return the card's lines: cause and outcome, then the bar and the steps' seconds, indented. ``names`` maps base
     URLs to short names, ``head`` starts the first line, ``now`` marks an ongoing election."""
     ongoing = now is not None
-    gap = _downtime_words(election)
+    gap = _downtime_text(election)
     if now is not None and election.first_write_s is None:
         gap = f"for {numbers.short_seconds(now - election.origin)}"
     before = head or Content("")
@@ -173,9 +179,12 @@ def card(
         both = [f"{gap} · {stall}"] if gap and len(f"{gap} · {stall}") <= room else [gap, str(stall)]
         style = f"bold {look.alarm}" if stall.users else loud
         below, gap = [Content.assemble((fit(part, room), style)) for part in both if part], ""
-    below.append(bar(election, min(room, MOST_BAR), look, now=now))
-    below += step_words(election, room, look, ongoing=ongoing, last=(gap, loud))
-    below += [Content.assemble((part, look.dim)) for part in wrap(clean(_why(election, names)), room, _MOST_REASONS)]
+    below.append(bar(election, min(room, MAX_BAR_WIDTH), look, now=now))
+    below += step_lines(election, room, look, ongoing=ongoing, last=(gap, loud))
+    below += [
+        Content.assemble((part, look.dim))
+        for part in wrap(clean(_evidence_text(election, names)), room, _MAX_EVIDENCE_LINES)
+    ]
     return [*lines, *(Content(_INDENT) + line for line in below)]
 
 
@@ -183,9 +192,9 @@ def one_line(
     election: Election,
     names: Mapping[str, str],
     width: int,
-    look: Look,
+    look: ThemeStyles,
     *,
-    whole_s: float = 0.0,
+    full_bar_s: float = 0.0,
     now: float | None = None,
 ) -> Content:
     """Return a one-line card for a list: time, cause, bar and steps. The list's lines share ``full_bar_s``."""
@@ -193,16 +202,16 @@ def one_line(
     clock = numbers.time_of_day(election.origin, 0)
     head = clean(f"{cause(election, names)} {outcome(election, names, ongoing=ongoing)}").ljust(36)
     room = width - len(clock) - len(head) - 6
-    cells = min(max(room - _STEPS_WIDTH, 8), MOST_BAR)
-    words = step_words(election, room - cells, look, ongoing=ongoing)
+    cells = min(max(room - _STEPS_WIDTH, 8), MAX_BAR_WIDTH)
+    words = step_lines(election, room - cells, look, ongoing=ongoing)
     tail = words[0] if words else Content("")
-    shown = bar(election, cells, look, whole_s=whole_s, now=now)
+    shown = bar(election, cells, look, full_bar_s=full_bar_s, now=now)
     shown = shown.pad_right(cells - shown.cell_length)
     line = Content.assemble((f"{clock}  ", look.dim), (f"{head}  ", look.strong)) + shown + Content("  ") + tail
     return line.truncate(width) if line.cell_length > width else line
 
 
-def bars(elections: Sequence[tuple[str, Election]], width: int, look: Look) -> list[Content]:
+def bars(elections: Sequence[tuple[str, Election]], width: int, look: ThemeStyles) -> list[Content]:
     """Return a labelled bar for each election, all on one time scale, and the legend."""
     whole = max((seconds_of(election) for _, election in elections), default=0.0)
     if whole <= 0:
@@ -210,7 +219,7 @@ def bars(elections: Sequence[tuple[str, Election]], width: int, look: Look) -> l
     left = min(max(len(name) for name, _ in elections), width // 3)
     lines = [Content.assemble(("Elections, on one time scale", f"bold {look.accent}"))]
     for name, election in elections:
-        drawn = bar(election, max(width - left - 12, 10), look, whole_s=whole)
+        drawn = bar(election, max(width - left - 12, 10), look, full_bar_s=whole)
         seconds = f" {numbers.short_seconds(seconds_of(election))}"
         lines.append(Content.assemble((fit(clean(name), left).ljust(left + 2), look.text), drawn, seconds))
     keys = "  ".join(f"{glyph} {word}" for word, glyph, _ in STEPS)

@@ -10,28 +10,28 @@ from rich.color import ColorSystem
 from rich.segment import Segment
 from rich.style import Style
 
-_Look = tuple[str, str, str]
+_SgrCodes = tuple[str, str, str]
 """SGR codes of the attributes, the foreground and the background; empty for the terminal's own."""
 
-_PLAIN: _Look = ("", "", "")
+_PLAIN: _SgrCodes = ("", "", "")
 
 
 @lru_cache(maxsize=4096)
-def _look(style: Style, system: ColorSystem) -> _Look:
+def _sgr_codes(style: Style, system: ColorSystem) -> _SgrCodes:
     attributes = style.without_color.update_link(None).render("-", color_system=system)
     codes = attributes[2 : attributes.index("m")] if attributes.startswith("\x1b[") else ""
     fore = style.color.downgrade(system).get_ansi_codes() if style.color else ()
     back = style.bgcolor.downgrade(system).get_ansi_codes(foreground=False) if style.bgcolor else ()
-    return codes, _named(fore, "39"), _named(back, "49")
+    return codes, _unless_default(fore, "39"), _unless_default(back, "49")
 
 
-def _named(codes: Iterable[str], default: str) -> str:
+def _unless_default(codes: Iterable[str], default: str) -> str:
     text = ";".join(codes)
     return "" if text == default else text
 
 
 @lru_cache(maxsize=16384)
-def _change(old: _Look, new: _Look) -> str:
+def _escape_between(old: _SgrCodes, new: _SgrCodes) -> str:
     if old[0] != new[0]:
         return "\x1b[" + ";".join(("0", *(code for code in new if code))) + "m"
     codes = []
@@ -48,11 +48,11 @@ class SegmentWriter:
     def __init__(self, system: ColorSystem | None) -> None:
         """Encode for this colour system; None means that the terminal has no colours."""
         self._system = system
-        self._now = _PLAIN
+        self._current = _PLAIN
         self.parts: list[str] = []
 
     def write(self, segments: Iterable[Segment]) -> None:
-        system, parts, now = self._system, self.parts, self._now
+        system, parts, now = self._system, self.parts, self._current
         for text, style, control in segments:
             if not text or control:
                 parts.append(text)
@@ -60,18 +60,18 @@ class SegmentWriter:
             if system is None:
                 parts.append(text if style is None else style.render(text, color_system=None))
                 continue
-            look = _PLAIN if style is None else _look(style, system)
+            look = _PLAIN if style is None else _sgr_codes(style, system)
             if look != now:
-                parts.append(_change(now, look))
+                parts.append(_escape_between(now, look))
                 now = look
             if style is not None and style.link:
                 parts.append(f"\x1b]8;id={style.link_id};{style.link}\x1b\\{text}\x1b]8;;\x1b\\")
             else:
                 parts.append(text)
-        self._now = now
+        self._current = now
 
     def finish(self) -> str:
         """Return all text so far, ending in the terminal's default style."""
-        if self._now != _PLAIN:
+        if self._current != _PLAIN:
             self.parts.append("\x1b[0m")
         return "".join(self.parts)

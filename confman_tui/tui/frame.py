@@ -9,7 +9,7 @@ from confman_tui.tui.state import UiState
 
 
 @dataclass(frozen=True, slots=True)
-class ReplayMark:
+class ReplayPosition:
     """How far a replay has come, and how fast it plays."""
 
     position_s: float
@@ -27,10 +27,10 @@ class Frame:
     state: UiState
     history: History
     now: float
-    held: int | None = None
+    events_behind: int | None = None
     """Events that have arrived since the view was frozen; None while it is live."""
     screen_lag_s: float = 0.0
     """The TUI's greatest event-loop lag in the last second."""
     closing_since: float | None = None
-    replay: ReplayMark | None = None
+    replay: ReplayPosition | None = None
     """None for a live session."""

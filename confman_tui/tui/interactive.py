@@ -10,11 +10,11 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from confman_tui.core import errors, signals
-from confman_tui.core.lacking import reason_of
-from confman_tui.load.locust_setup import prepare
+from confman_tui.core.lacking import exit_reason_of
+from confman_tui.load.locust_setup import prepare_locust
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.session.target.connection import MakeDemo
-from confman_tui.settings import Resolved, check_keys, themes
+from confman_tui.settings import ResolvedSettings, check_keys, themes
 from confman_tui.settings.options.load import TRIAL_S
 from confman_tui.settings.setting import WATCH
 
@@ -23,22 +23,22 @@ if TYPE_CHECKING:
 
 JOIN_S = 8.0
 """Longest wait for the session after the TUI has closed; its stop and cleanup have shorter limits."""
-HASTY_JOIN_S = 0.1
+SHORT_JOIN_S = 0.1
 """Replaces `JOIN_S` if the user quit immediately or has already waited long."""
 ABANDON_S = 0.6
 """Longest wait for the end of the demo cluster's processes when the session did not end."""
 STDIN, STDOUT = 0, 1
-_TERMINAL_AS_BEFORE = b"\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1b[?1006l\x1b[?1015l\x1b[?2004l\x1b[?25h\x1b[?1049l\x1b[0m"
+_RESET_TERMINAL = b"\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1b[?1006l\x1b[?1015l\x1b[?2004l\x1b[?25h\x1b[?1049l\x1b[0m"
 """xterm sequences: mouse and bracketed paste off, cursor on, main screen, default colours."""
 
 
-def run_interactive(resolved: Resolved, make_demo: MakeDemo) -> int:
+def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
     """Run the TUI until the user quits, a signal arrives or the terminal closes; return the exit code."""
     # Before the app, and on the main thread: importing Locust registers a signal handler.
-    prepare()
+    prepare_locust()
     from confman_tui.tui.app import ConfmanApp
     from confman_tui.tui.keys.table import binding_ids
-    from confman_tui.tui.run_screen import finish
+    from confman_tui.tui.run_screen import run_and_report
     from confman_tui.tui.start_options import UiOptions
 
     check_keys(resolved, binding_ids())
@@ -59,11 +59,11 @@ def run_interactive(resolved: Resolved, make_demo: MakeDemo) -> int:
             max_rate=settings.max_rate,
             trial_s=settings.step_s if resolved.origins["step"].rank else TRIAL_S,
             sweep_sizes=settings.entries,
-            watches=settings.command == WATCH,
+            read_only=settings.command == WATCH,
             ends_after_s=settings.watch_s,
         ),
     )
-    restore, screen_is_gone = _restorer(), False
+    restore, screen_is_gone = _terminal_restorer(), False
 
     def in_haste() -> None:
         session.abandon(ABANDON_S / 2)
@@ -71,22 +71,22 @@ def run_interactive(resolved: Resolved, make_demo: MakeDemo) -> int:
 
     def on_first(name: str) -> None:
         if app.closing_since is not None or screen_is_gone:  # a key has already asked for the end
-            signals.end_soon(in_haste)
-            app.request_leave(errors.EXIT_INTERRUPTED)
+            signals.schedule_forced_exit(in_haste)
+            app.request_quit_now(errors.EXIT_INTERRUPTED)
             return
         app.request_quit(errors.EXIT_INTERRUPTED)
         session.quit()  # on its own, since a terminal that accepts no output blocks the screen
 
-    with signals.handled(on_first, lambda name: app.request_leave(errors.EXIT_INTERRUPTED), in_haste):
+    with signals.handle_exit_signals(on_first, lambda name: app.request_quit_now(errors.EXIT_INTERRUPTED), in_haste):
         try:
-            finish(app)
+            run_and_report(app)
         finally:
             screen_is_gone = True
             session.quit()
-            ended = session.join(HASTY_JOIN_S if app.left_at_once else JOIN_S)
+            ended = session.join(SHORT_JOIN_S if app.quit_without_waiting else JOIN_S)
             if not ended:
                 session.abandon(ABANDON_S)
-    code = _conclude(app, session, ended=ended)
+    code = _final_exit_code(app, session, ended=ended)
     if not ended:
         # without waiting for its thread
         sys.stderr.flush()
@@ -94,24 +94,24 @@ def run_interactive(resolved: Resolved, make_demo: MakeDemo) -> int:
     return code
 
 
-def _conclude(app: ConfmanApp, session: SessionThread, *, ended: bool) -> int:
+def _final_exit_code(app: ConfmanApp, session: SessionThread, *, ended: bool) -> int:
     """Print what went wrong, and return the exit code. ``ended`` says whether the session has ended."""
-    from confman_tui.tui.run_screen import decide
+    from confman_tui.tui.run_screen import report_exit_code
 
     reasons = app.state.exit_reasons
     if not ended:
         reasons.add(errors.EXIT_INTERRUPTED, "quit before cleanup had finished", printed=True)
-        if not app.left_at_once:
-            left = session.leave_behind()
+        if not app.quit_without_waiting:
+            left = session.leftover_data_text()
             sys.stderr.write(f"confman-tui: quit before cleanup had finished{'; ' + left if left else ''}\n")
     if session.crash is not None:
-        reason = reason_of(session.crash)
+        reason = exit_reason_of(session.crash)
         sys.stderr.write(f"confman-tui: {reason.text}\n")
         reasons.add(reason.code, reason.text, printed=True)
-    return decide(app.state, session.exit_reasons)
+    return report_exit_code(app.state, session.exit_reasons)
 
 
-def _restorer() -> Callable[[], None]:
+def _terminal_restorer() -> Callable[[], None]:
     """Return a function that restores the terminal's present state. It skips output that would block."""
     try:
         before = termios.tcgetattr(STDIN)
@@ -125,7 +125,7 @@ def _restorer() -> Callable[[], None]:
             # the shell shares this open file, so its flags must be restored
             os.set_blocking(STDOUT, False)
             try:
-                os.write(STDOUT, _TERMINAL_AS_BEFORE)
+                os.write(STDOUT, _RESET_TERMINAL)
             finally:
                 os.set_blocking(STDOUT, True)
 

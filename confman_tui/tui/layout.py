@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from math import ceil
 
-LEAST_WIDTH, LEAST_HEIGHT = 60, 20
+MIN_WIDTH, MIN_HEIGHT = 60, 20
 """Below this size only the header, the timeline and the running row are shown."""
 
 WIDE = 110
@@ -17,19 +17,19 @@ LINE_WIDTH = 52
 CHIP_WIDTH = 19
 ROOMY_WIDTH, ROOMY_HEIGHT = 160, 46
 """From this size on, the latency histogram and the last elections have panes of their own."""
-ELECTIONS = 5
+ELECTION_ROWS = 5
 """Rows of the last elections, their frame included."""
-LEAST_LOG = 4
+MIN_LOG_ROWS = 4
 """Rows that the log needs, its frame included."""
-LEAST_GRAPH = 6
+MIN_GRAPH_ROWS = 6
 """Rows that a graph needs inside its frame."""
-TABLE_ROWS, GOOD_GRAPH = 6, 13
+TABLE_ROWS, GOOD_GRAPH_ROWS = 6, 13
 """The table scrolls beyond `TABLE_ROWS` scenarios, unless the graphs can keep `GOOD_GRAPH_ROWS` rows."""
 TWO_GRAPHS_WIDTH = 80
 
 METRICS_WIDTH = 120
 """From this width on, cards can have a line for the nodes' own metrics."""
-METRICS_GRAPHS = 12
+METRICS_MIN_GRAPH_ROWS = 12
 
 
 class CardStyle(StrEnum):
@@ -82,9 +82,9 @@ class Plan:
 
 def plan(width: int, height: int, nodes: int, scenarios: int) -> Plan:
     nodes = max(1, nodes)
-    if width < LEAST_WIDTH or height < LEAST_HEIGHT:
-        return _tiny(height, nodes)
-    style, columns, card_lines = _cards(width, height, nodes)
+    if width < MIN_WIDTH or height < MIN_HEIGHT:
+        return _tiny_plan(height, nodes)
+    style, columns, card_lines = _card_layout(width, height, nodes)
     cards = card_lines * ceil(nodes / columns)
     framed = height >= 24
     timeline = nodes + 2 + (2 if framed else 0)
@@ -92,15 +92,15 @@ def plan(width: int, height: int, nodes: int, scenarios: int) -> Plan:
     keys = 1 if height < 32 or beside else 2
     header = 2
     fixed = header + cards + timeline + keys
-    least_graph = LEAST_GRAPH + (2 if framed else 0)
+    least_graph = MIN_GRAPH_ROWS + (2 if framed else 0)
     table = min(scenarios, TABLE_ROWS) + 4
     least_log = 0 if beside else 5
     if height - fixed - table - least_log >= least_graph + 1:
         left = height - fixed - table - least_log
-        roomy = width >= ROOMY_WIDTH and height >= ROOMY_HEIGHT and left - ELECTIONS >= 2 * LEAST_GRAPH
-        elections = ELECTIONS if roomy else 0
+        roomy = width >= ROOMY_WIDTH and height >= ROOMY_HEIGHT and left - ELECTION_ROWS >= 2 * MIN_GRAPH_ROWS
+        elections = ELECTION_ROWS if roomy else 0
         left -= elections
-        grown = max(0, (left - 18) // 3, min(scenarios - TABLE_ROWS, left - GOOD_GRAPH))
+        grown = max(0, (left - 18) // 3, min(scenarios - TABLE_ROWS, left - GOOD_GRAPH_ROWS))
         if not beside:
             extra = max(0, min(grown, scenarios - TABLE_ROWS))
             table, left, grown = table + extra, left - extra, grown - extra
@@ -129,20 +129,20 @@ def plan(width: int, height: int, nodes: int, scenarios: int) -> Plan:
 def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> Plan:
     """Return the layout of `watch`: the member table, up to four graphs, elections and the log. ``members`` is 0 while
     the health is unknown, as in recordings of earlier releases; the cards are shown then."""
-    made = plan(width, height, nodes, 0)
-    if not made.cards:
-        return replace(made, running=0, last_event=min(made.running, 1))
-    left = height - made.header - made.keys - 1
-    cards = min(members + 3, left) if members else made.cards
-    timeline = made.timeline - 1 if cards + made.timeline - 1 <= left else 0
+    base = plan(width, height, nodes, 0)
+    if not base.cards:
+        return replace(base, running=0, last_event=min(base.running, 1))
+    left = height - base.header - base.keys - 1
+    cards = min(members + 3, left) if members else base.cards
+    timeline = base.timeline - 1 if cards + base.timeline - 1 <= left else 0
     left += 1 - cards - timeline
-    graph, columns = LEAST_GRAPH + 2, 2 if width >= TWO_GRAPHS_WIDTH else 1
-    rows = 2 if left >= 2 * graph + LEAST_LOG else 1 if left > graph else 0
-    elections = ELECTIONS if left >= rows * (graph + 1) + ELECTIONS + LEAST_LOG else 0
+    graph, columns = MIN_GRAPH_ROWS + 2, 2 if width >= TWO_GRAPHS_WIDTH else 1
+    rows = 2 if left >= 2 * graph + MIN_LOG_ROWS else 1 if left > graph else 0
+    elections = ELECTION_ROWS if left >= rows * (graph + 1) + ELECTION_ROWS + MIN_LOG_ROWS else 0
     left -= elections
-    log = max(LEAST_LOG, left // 4 if rows else left) if left >= rows * graph + LEAST_LOG else 0
+    log = max(MIN_LOG_ROWS, left // 4 if rows else left) if left >= rows * graph + MIN_LOG_ROWS else 0
     return replace(
-        made,
+        base,
         cards=cards,
         timeline=timeline,
         graphs=left - (log or 1) if rows else 0,
@@ -158,67 +158,67 @@ def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> Plan:
     )
 
 
-def with_table(made: Plan) -> Plan:
+def with_table(base: Plan) -> Plan:
     """Return the layout with the scenario table in place of the graphs, for a small terminal."""
-    rows = made.graphs + made.running + made.last_event
-    return replace(made, graphs=0, graph_count=0, table=rows, running=0, last_event=0)
+    rows = base.graphs + base.running + base.last_event
+    return replace(base, graphs=0, graph_count=0, table=rows, running=0, last_event=0)
 
 
-def with_reads(made: Plan) -> Plan:
+def with_reads(base: Plan) -> Plan:
     """Return the layout with a reads lane, if the graphs or the log can spare a row."""
-    if made.graph_count and made.graphs > LEAST_GRAPH:
-        return replace(made, graphs=made.graphs - 1, timeline=made.timeline + 1)
-    if made.log > LEAST_LOG:
-        return replace(made, log=made.log - 1, timeline=made.timeline + 1)
-    return made
+    if base.graph_count and base.graphs > MIN_GRAPH_ROWS:
+        return replace(base, graphs=base.graphs - 1, timeline=base.timeline + 1)
+    if base.log > MIN_LOG_ROWS:
+        return replace(base, log=base.log - 1, timeline=base.timeline + 1)
+    return base
 
 
-def with_metrics(made: Plan, width: int) -> Plan:
+def with_metrics(base: Plan, width: int) -> Plan:
     """Return the layout with a metrics line on the cards, if it is wide and all cards are in one row."""
-    if width < METRICS_WIDTH or made.cards != made.card_lines or made.graphs < METRICS_GRAPHS:
-        return made
-    return replace(made, cards=made.cards + 1, card_lines=made.card_lines + 1, graphs=made.graphs - 1)
+    if width < METRICS_WIDTH or base.cards != base.card_lines or base.graphs < METRICS_MIN_GRAPH_ROWS:
+        return base
+    return replace(base, cards=base.cards + 1, card_lines=base.card_lines + 1, graphs=base.graphs - 1)
 
 
-def with_thresholds(made: Plan) -> Plan:
+def with_thresholds(base: Plan) -> Plan:
     """Return the layout with a thresholds row, if the graphs, the log or the last event can give one up."""
-    if made.graph_count:
-        return replace(made, graphs=made.graphs - 1, thresholds=1)
-    if made.log > LEAST_LOG:
-        return replace(made, log=made.log - 1, thresholds=1)
-    if made.log:
-        return replace(made, log=0, last_event=1, thresholds=1)
-    return replace(made, last_event=0, thresholds=1) if made.last_event else made
+    if base.graph_count:
+        return replace(base, graphs=base.graphs - 1, thresholds=1)
+    if base.log > MIN_LOG_ROWS:
+        return replace(base, log=base.log - 1, thresholds=1)
+    if base.log:
+        return replace(base, log=0, last_event=1, thresholds=1)
+    return replace(base, last_event=0, thresholds=1) if base.last_event else base
 
 
-def with_readable_graphs(made: Plan, lost: int) -> Plan:
+def with_readable_graphs(base: Plan, taken_rows: int) -> Plan:
     """Return the layout with table rows given to flat graphs, which lose ``taken_rows`` to other panes."""
-    spare = made.table - (TABLE_ROWS + 4) if made.log_beside else 0
-    moved = max(0, min(spare, GOOD_GRAPH - 1 + lost - made.graphs))
-    return replace(made, graphs=made.graphs + moved, table=made.table - moved, log=made.log - moved)
+    spare = base.table - (TABLE_ROWS + 4) if base.log_beside else 0
+    moved = max(0, min(spare, GOOD_GRAPH_ROWS - 1 + taken_rows - base.graphs))
+    return replace(base, graphs=base.graphs + moved, table=base.table - moved, log=base.log - moved)
 
 
-def _cards(width: int, height: int, nodes: int) -> tuple[CardStyle, int, int]:
+def _card_layout(width: int, height: int, nodes: int) -> tuple[CardStyle, int, int]:
     """Return the cards' style, the number of columns, and the rows of one card."""
-    columns = _balanced(nodes, width // CARD_WIDTH)
+    columns = _balanced_columns(nodes, width // CARD_WIDTH)
     lines = 5 if height >= 48 else 4
     even = nodes > 3 or columns == nodes
     if columns and even and height >= 34 and ceil(nodes / columns) * lines <= max(lines, height // 5):
         return CardStyle.FULL, columns, lines
-    columns = max(1, _balanced(nodes, width // LINE_WIDTH))
+    columns = max(1, _balanced_columns(nodes, width // LINE_WIDTH))
     if ceil(nodes / columns) <= max(3, height // 8):
         return CardStyle.LINE, columns, 1
-    return CardStyle.CHIP, max(1, _balanced(nodes, width // CHIP_WIDTH)), 1
+    return CardStyle.CHIP, max(1, _balanced_columns(nodes, width // CHIP_WIDTH)), 1
 
 
-def _balanced(nodes: int, most: int) -> int:
+def _balanced_columns(nodes: int, max_columns: int) -> int:
     """Return the number of columns that fills the rows most evenly; 0 if none fits."""
-    if most < 1:
+    if max_columns < 1:
         return 0
-    return ceil(nodes / ceil(nodes / min(most, nodes)))
+    return ceil(nodes / ceil(nodes / min(max_columns, nodes)))
 
 
-def _tiny(height: int, nodes: int) -> Plan:
+def _tiny_plan(height: int, nodes: int) -> Plan:
     header = 2 if height >= nodes + 5 else 1
     timeline = max(0, min(nodes + 2, height - header - 1))
     left = height - header - timeline

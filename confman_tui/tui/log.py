@@ -24,14 +24,14 @@ from confman_tui.session.events import (
     RunDeferred,
     WindowClosed,
 )
-from confman_tui.settings.fault_kinds import HURTING
+from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui import numbers
 from confman_tui.tui.election_card import seconds_of
 from confman_tui.tui.election_card import text as election_text
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean
 
-MOST_LINES = 2_000
+MAX_LINES = 2_000
 """Older lines are only in the run's files."""
 
 
@@ -61,13 +61,13 @@ class EventLog:
     """A bounded list of lines, oldest first. Late lines are inserted at their time; ties keep their order."""
 
     def __init__(self) -> None:
-        self.lines: deque[LogLine] = deque(maxlen=MOST_LINES)
-        self.total = 0
+        self.lines: deque[LogLine] = deque(maxlen=MAX_LINES)
+        self.revision = 0
 
     def add(self, line: LogLine) -> None:
-        self.total += 1
+        self.revision += 1
         if line.election is not None:
-            self._drop_card(line.election.origin)
+            self._drop_outdated_cards(line.election.origin)
         place = len(self.lines)
         while place and self.lines[place - 1].shown_at > line.shown_at:
             place -= 1
@@ -81,46 +81,48 @@ class EventLog:
             place -= 1
         self.lines.insert(place, line)
 
-    def _drop_card(self, origin: float) -> None:
+    def _drop_outdated_cards(self, origin: float) -> None:
         for place in range(len(self.lines) - 1, -1, -1):
             held = self.lines[place].election
             if held is not None and (held.origin == origin or self.lines[place].ongoing):
                 del self.lines[place]
 
-    def rename(self, names: Mapping[str, str]) -> None:
+    def rename_nodes(self, names: Mapping[str, str]) -> None:
         for place, line in enumerate(list(self.lines)):
             if line.fact is not None:
                 self.lines[place] = describe(line.fact, names, (), line.at) or line
-        self.total += 1
+        self.revision += 1
 
     def copy(self) -> EventLog:
-        kept = EventLog()
-        kept.lines.extend(self.lines)
-        kept.total = self.total
-        return kept
+        clone = EventLog()
+        clone.lines.extend(self.lines)
+        clone.revision = self.revision
+        return clone
 
     def newest_first(self, topic: Topic | None) -> tuple[LogLine, ...]:
         """Return a topic's lines (problems include all warnings), or all lines with cards for election steps."""
         if topic is None:
-            return tuple(reversed(self._folded()))
+            return tuple(reversed(self._without_election_steps()))
         problems = topic is Topic.PROBLEMS
         return tuple(
             line for line in reversed(self.lines) if line.topic is topic or (problems and line.level is not Level.INFO)
         )
 
-    def _folded(self) -> list[LogLine]:
+    def _without_election_steps(self) -> list[LogLine]:
         cards = sorted(
             ((line.election.origin, line) for line in self.lines if line.election is not None), key=lambda card: card[0]
         )
         origins = [origin for origin, _ in cards]
 
         def on_a_card(line: LogLine) -> bool:
-            place = bisect_right(origins, line.at + _SLACK_S) - 1
+            place = bisect_right(origins, line.at + _BEFORE_ELECTION_S) - 1
             if line.step_of is None or place < 0:
                 return False
             card = cards[place][1]
             election = card.election
-            if election is None or not (card.ongoing or line.at <= election.origin + seconds_of(election) + _LATE_S):
+            if election is None or not (
+                card.ongoing or line.at <= election.origin + seconds_of(election) + _AFTER_ELECTION_S
+            ):
                 return False
             lost = (election.old_leader, election.fault.node if election.fault is not None else None)
             return not line.step_of or line.step_of in lost
@@ -128,22 +130,22 @@ class EventLog:
         return [line for line in self.lines if not on_a_card(line)]
 
 
-_STEPS = frozenset(
+_ELECTION_STEP_FACTS = frozenset(
     {
         *(FactKind.LEADER_LOST, FactKind.TERM_ADVANCED, FactKind.ELECTED, FactKind.LEADER_SERVING, FactKind.ALL_AGREE),
         FactKind.FOLLOWS_DEAD_LEADER,
     }
 )
-_SLACK_S, _LATE_S = 0.1, 1.0
+_BEFORE_ELECTION_S, _AFTER_ELECTION_S = 0.1, 1.0
 
 
 def _step_of(event: Event) -> str | None:
     match event:
-        case FactObserved(fact) if fact.kind in _STEPS:
+        case FactObserved(fact) if fact.kind in _ELECTION_STEP_FACTS:
             return ""
         case FactObserved(fact) if fact.kind in (FactKind.NODE_DOWN, FactKind.NOT_ANSWERING):
             return fact.node
-        case FaultCaused(fault) if fault.kind in HURTING:
+        case FaultCaused(fault) if fault.kind in ALL_FAULTS:
             return fault.node
         case WindowClosed():
             return ""
@@ -177,13 +179,13 @@ def describe(event: Event, names: Mapping[str, str], known: Collection[float], n
     return LogLine(line.at, line.glyph, text, line.topic, line.level, step_of=_step_of(event), fact=fact)
 
 
-def deferred_words(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:
+def deferred_text(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:
     """Return the text about a deferred run, with the key that cancels a run that waits for the data."""
-    text = clean(event_text.deferred_words(event))
+    text = clean(event_text.deferred_run_text(event))
     if not stop_key or isinstance(event, DeferredRunDropped) or event.after:
         return text
     return f"{text}; {stop_key} cancels {'it' if len(event.names) == 1 else 'them'}"
 
 
-def fault_words(fault: Fault, names: Mapping[str, str]) -> str:
-    return clean(account.fault_words(fault, lambda node: name_of(node, names)))
+def fault_text(fault: Fault, names: Mapping[str, str]) -> str:
+    return clean(account.fault_text(fault, lambda node: name_of(node, names)))

@@ -5,14 +5,14 @@ from __future__ import annotations
 from datetime import datetime
 
 from confman_tui.results.formatting import NOTHING as NOTHING
-from confman_tui.results.formatting import asked as asked
 from confman_tui.results.formatting import count as count
+from confman_tui.results.formatting import format_target_rate as format_target_rate
 from confman_tui.results.formatting import milliseconds as milliseconds
 from confman_tui.results.formatting import rate as rate
 from confman_tui.results.formatting import short_seconds as short_seconds
-from confman_tui.settings.values import size_words
+from confman_tui.settings.values import format_size
 
-size = size_words
+size = format_size
 
 
 def short_interval(seconds: float) -> str:

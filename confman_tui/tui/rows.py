@@ -12,14 +12,14 @@ from confman_tui.results.model import ScenarioResult, ThresholdResult
 from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.session.events import ScenarioStarted
 from confman_tui.settings.scenarios import PRESETS, Scenario, Target, custom
-from confman_tui.tui.charts.latency_classes import LatencyClasses
+from confman_tui.tui.charts.latency_classes import LatencyBuckets
 from confman_tui.tui.text import clean
 
 DRILL = Scenario("e", "drill", 10, 0.0, Target.LEADER, 1.0, (0.05, 0.1))
 """The load of an election drill, shown as a row while the drill is running."""
 
 
-LATEST_S = 15
+LIVE_HISTOGRAM_S = 15
 
 
 class RowStatus(StrEnum):
@@ -47,7 +47,7 @@ class Row:
     error_texts: Counter[str] = field(default_factory=Counter)
     per_node: Counter[str] = field(default_factory=Counter)
     max_us: int | None = None
-    latest: deque[LatencyClasses] = field(default_factory=lambda: deque(maxlen=LATEST_S))
+    recent_latencies: deque[LatencyBuckets] = field(default_factory=lambda: deque(maxlen=LIVE_HISTOGRAM_S))
     result: ScenarioResult | None = None
     verdict: Verdict | None = None
     rate: float | None = None
@@ -68,7 +68,7 @@ class Row:
         self.error_texts = Counter()
         self.per_node = Counter()
         self.max_us = None
-        self.latest.clear()
+        self.recent_latencies.clear()
         self.rate = event.rate
         self.limit = None
         self.thresholds = ()
@@ -79,7 +79,7 @@ class Row:
         self.failed.update(sample.failed)
         self.error_texts.update(sample.error_texts)
         self.per_node.update(sample.per_node)
-        self.latest.append(LatencyClasses(sample.latencies))
+        self.recent_latencies.append(LatencyBuckets(sample.latencies))
         if sample.max_us is not None:
             self.max_us = max(self.max_us or 0, sample.max_us)
 
@@ -87,7 +87,7 @@ class Row:
         self.status = RowStatus.STOPPED if result.outcome.stopped_early else RowStatus.DONE
         self.result = result
         self.sample = None
-        self.latest.clear()
+        self.recent_latencies.clear()
         self.limit = result.generator_bound
         self.thresholds = result.thresholds
         self.verdict = verdict_of(result)
@@ -98,7 +98,7 @@ class Row:
             failed=Counter(self.failed),
             error_texts=Counter(self.error_texts),
             per_node=Counter(self.per_node),
-            latest=deque(self.latest, maxlen=LATEST_S),
+            recent_latencies=deque(self.recent_latencies, maxlen=LIVE_HISTOGRAM_S),
         )
 
     @property

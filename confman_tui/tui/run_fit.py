@@ -9,14 +9,14 @@ from confman_tui.tui.charts.axis import CurrentRun, TimeWindow
 from confman_tui.tui.state import UiState
 
 
-class RunFit:
+class WindowFitter:
     """Fits a time window to each run."""
 
     def __init__(self, window: TimeWindow) -> None:
         self._window = window
-        self.last: ScenarioResult | None = None
+        self.last_fitted: ScenarioResult | None = None
 
-    def take(self, event: Event, state: UiState) -> None:
+    def apply(self, event: Event, state: UiState) -> None:
         """Adjust the window once ``state`` has the event. A fault or a lost leader after a run makes it live again."""
         if isinstance(event, ScenarioStarted):
             planned_s = event.duration_s and event.warmup_s + event.duration_s
@@ -27,8 +27,8 @@ class RunFit:
             case ScenarioStarted() | FaultCaused() | FactObserved(fact=Fact(kind=FactKind.LEADER_LOST)):
                 if self._window.fitted:
                     self._window.go_live()
-            case PhaseChanged(phase=Phase.IDLE) if (last := state.last) is not None and last is not self.last:
-                self.last = last
+            case PhaseChanged(phase=Phase.IDLE) if (last := state.last) is not None and last is not self.last_fitted:
+                self.last_fitted = last
                 if (span := state.last_span) is not None:
                     self._window.fit(last.name, *span)
             case _:

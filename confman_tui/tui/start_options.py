@@ -33,7 +33,7 @@ class UiOptions:
     max_rate: float | None = None
     trial_s: float = TRIAL_S
     """The trial length that the capacity dialog suggests, as it does ``thresholds`` and ``max_rate``."""
-    watches: bool = False
+    read_only: bool = False
     """Whether this is ``confman-tui watch``: no load and no faults."""
     ends_after_s: float | None = None
     """After this many seconds the program ends by itself; None: it does not."""

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from confman_tui.clients.node_names import short_names
-from confman_tui.cluster.states import STATE_WORDS, UNREACHABLE_STATES, ClusterView, NodeState
-from confman_tui.cluster.watched import Watched
+from confman_tui.cluster.states import STATE_TEXT, UNREACHABLE_STATES, ClusterView, NodeState
+from confman_tui.cluster.watched import WatchSummary
 from confman_tui.load.run_model import SecondSample
-from confman_tui.load.saturation import CPU_LIMIT, Limit, over_limit
-from confman_tui.results.tables.sentences import reads_words
+from confman_tui.load.saturation import CPU_LIMIT, GeneratorLimit, exceeded_limit
+from confman_tui.results.tables.sentences import read_routing_text
 from confman_tui.session.events import Phase
 from confman_tui.settings.options.demo import timing_text
 from confman_tui.tui import numbers
-from confman_tui.tui.colours import Look
-from confman_tui.tui.frame import Frame, ReplayMark
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.frame import Frame, ReplayPosition
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state import UiState
@@ -22,10 +22,10 @@ SCREEN_LAG_LIMIT_S = 0.1
 """From this event-loop lag on, the header says that the TUI, not the cluster, is slow."""
 FRESH_S = 1.0
 """Writes count as succeeding if the last acknowledgement is younger than this."""
-_STILL_ACKED_S = 0.1
+_FRESH_WITHOUT_LEADER_S = 0.1
 """Replaces `FRESH_S` while no leader is known."""
 
-_PHASE_WORDS = {
+_PHASE_LABELS = {
     Phase.STARTING: "starting the demo cluster",
     Phase.FINDING: "looking for the cluster",
     Phase.GATHERING: "waiting for workers",
@@ -49,30 +49,30 @@ _WORK_UNITS = {
 }
 
 
-def writes(frame: Frame, look: Look) -> Part:
+def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
     """Return the badge that says whether writes succeed now, based on acknowledged writes alone."""
     state, now = frame.state, frame.now
-    if state.open_window is not None:
-        seconds = now - state.open_window.start
+    if state.open_downtime is not None:
+        seconds = now - state.open_downtime.start
         lasted = numbers.short_seconds(seconds) if seconds < 60 else numbers.minutes(seconds)
         return Part(f" ✕ WRITE DOWNTIME {lasted} ", look.pill(look.alarm), 0, f" ✕ DOWNTIME {lasted} ", 4)
-    if state.running is not None and (sample := state.sample) is not None and sample.still_stalled:
+    if state.running_scenario is not None and (sample := state.sample) is not None and sample.still_stalled:
         users = f"{sample.still_stalled:,} user{'s' * (sample.still_stalled != 1)}"
         lasted = numbers.short_seconds(sample.client_stall_s or 0.0)
         return Part(f" ▲ client stall {lasted} · {users} ", look.pill(look.warn), 0, f" ▲ stall {lasted} ", 4)
     if state.last_ack is None or now - state.last_ack > FRESH_S + 0.5:
         # nothing writes, and a probe would take capacity from the run's reads
-        return _reads(state, look) or Part(" ○ no write traffic ", look.pill(look.dim), 0)
-    if state.view is not None and state.view.leader is None and now - state.last_ack > _STILL_ACKED_S:
+        return _reads_badge(state, look) or Part(" ○ no write traffic ", look.pill(look.dim), 0)
+    if state.view is not None and state.view.leader is None and now - state.last_ack > _FRESH_WITHOUT_LEADER_S:
         # too short yet to count as write downtime
         return Part(" ▲ writes wait for a leader ", look.pill(look.warn), 0, " ▲ writes wait ", 4)
-    if state.running is None:
+    if state.running_scenario is None:
         return Part(" ● probe writes succeed ", look.pill(look.good), 0, " ● probe ok ", 4)
     per_second = f"{numbers.count(state.ack_rate)}/s"
     return Part(f" ● writes succeed · {per_second} ", look.pill(look.good), 0, f" ● writes {per_second} ", 4)
 
 
-def _reads(state: UiState, look: Look) -> Part | None:
+def _reads_badge(state: UiState, look: ThemeStyles) -> Part | None:
     """Return the badge that says whether a run's reads succeed, or None if nothing reads."""
     sample = state.sample
     if sample is None or not (sample.reads_ok or sample.reads_failed):
@@ -83,13 +83,13 @@ def _reads(state: UiState, look: Look) -> Part | None:
     return Part(f" ● reads succeed · {per_second} ", look.pill(look.good), 0, f" ● reads {per_second} ", 4)
 
 
-def led(watched: Watched, frame: Frame, look: Look) -> Part:
+def leader_badge(watched: WatchSummary, frame: Frame, look: ThemeStyles) -> Part:
     """Return the badge that says which node leads, for read-only monitoring."""
     view, state = watched.view, frame.state
     if view is None:
         return Part(" ○ polling the nodes ", look.pill(look.dim), 0)
     if view.leader is None:
-        seconds = numbers.short_seconds(watched.since_leader_s(frame.now))
+        seconds = numbers.short_seconds(watched.current_leaderless_s(frame.now))
         return Part(
             f" ✕ NO LEADER for {seconds} ({no_leader_reason(view, state)}) ",
             look.pill(look.alarm),
@@ -102,20 +102,23 @@ def led(watched: Watched, frame: Frame, look: Look) -> Part:
     return Part(f" ★ {name} leads{term} ", look.pill(look.good), 0, f" ★ {name} leads ", 4)
 
 
-def elections(watched: Watched, look: Look) -> Part:
+def elections(watched: WatchSummary, look: ThemeStyles) -> Part:
     """Return the number of elections by cause, and the longest time without a leader."""
     counts = {cause: count for cause, count in watched.elections.items() if count}
     many = sum(counts.values())
-    causes = ", ".join(f"{count} {cause.words}" for cause, count in counts.items())
+    causes = ", ".join(f"{count} {cause.text}" for cause, count in counts.items())
     if not many:
         return Part("no election seen", look.dim, 1)
     words = f"{many} election{'s' * (many != 1)}"
     return Part(
-        f"{words}: {causes} · longest without a leader {numbers.short_seconds(watched.longest_s)}", look.warn, 1, words
+        f"{words}: {causes} · longest without a leader {numbers.short_seconds(watched.longest_leaderless_s)}",
+        look.warn,
+        1,
+        words,
     )
 
 
-def leadership(state: UiState, look: Look) -> Part:
+def leadership(state: UiState, look: ThemeStyles) -> Part:
     view = state.view
     if view is None:
         return Part("")
@@ -127,15 +130,15 @@ def leadership(state: UiState, look: Look) -> Part:
     return Part(f"no leader ({reason})", f"bold {look.alarm}", 1, "no leader", 4)
 
 
-def stranger_words(stranger: str, state: UiState) -> str:
+def unlisted_leader_text(stranger: str, state: UiState) -> str:
     name = short_names((*state.names, stranger))[stranger]
     return f"leader {clean(name, 60)} is not among --nodes"
 
 
 def no_leader_reason(view: ClusterView, state: UiState) -> str:
     """Return a text like ``term 9, no quorum: :6200 and :6300 unreachable``."""
-    if view.stranger is not None:
-        return stranger_words(view.stranger, state)
+    if view.unconfigured_leader is not None:
+        return unlisted_leader_text(view.unconfigured_leader, state)
     term = f"term {view.term}" if view.term is not None else "term unknown"
     away = [node for node in view.nodes if node.state in UNREACHABLE_STATES]
     membership = view.membership
@@ -145,29 +148,29 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
         return f"{term}, no quorum: {listed} unreachable"
     elected = next((node for node in view.nodes if node.state is NodeState.ELECTED), None)
     if elected is not None:
-        return f"{term}, {name_of(elected.node, state.names)} {STATE_WORDS[NodeState.ELECTED]}"
+        return f"{term}, {name_of(elected.node, state.names)} {STATE_TEXT[NodeState.ELECTED]}"
     return f"{term}, electing"
 
 
-def activity(frame: Frame, look: Look, width: int) -> list[Part]:
+def activity(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     """Return the present activity, with a progress bar if its end is known, and the key that stops it."""
     state = frame.state
     if frame.closing_since is not None:
-        word = _PHASE_WORDS[state.phase] if state.phase is not Phase.IDLE else "stopping"
+        word = _PHASE_LABELS[state.phase] if state.phase is not Phase.IDLE else "stopping"
         gone = numbers.short_seconds(frame.now - frame.closing_since)
         return [
             Part(f"quitting: {word} · {gone}", f"bold {look.warn}", 1, "quitting"),
-            Part(f"{shown_key('quit', state.keys)} quits at once", look.dim, 4),
+            Part(f"{shown_key('quit', state.keymap)} quits at once", look.dim, 4),
         ]
-    row = state.rows.get(state.running or "")
+    row = state.rows.get(state.running_scenario or "")
     if row is not None and row.started is not None and state.phase in (Phase.RUNNING, Phase.STOPPING):
-        return _run(frame, look, width)
-    word = _PHASE_WORDS[state.phase]
+        return _run_progress(frame, look, width)
+    word = _PHASE_LABELS[state.phase]
     if state.phase is Phase.DRILL and state.drill_rounds:
         last = state.drill_rounds[-1]
         word = f"{word}, round {min(last.number + 1, last.total)} of {last.total}"
     if state.phase is Phase.DRILL and state.rate is not None:
-        word += f" at {numbers.asked(state.rate)}"
+        word += f" at {numbers.format_target_rate(state.rate)}"
     if state.phase in (Phase.IDLE, Phase.CLOSED):
         return [Part(word, look.dim, 3)]
     if state.phase is Phase.OFFLINE:
@@ -187,24 +190,24 @@ def activity(frame: Frame, look: Look, width: int) -> list[Part]:
         parts.append(Part(numbers.minutes(frame.now - state.phase_since), look.text, 6))
         if state.phase_detail:
             parts.append(Part(clean(state.phase_detail, 120), look.dim, 9))
-    parts += _next(state, look)
+    parts += _next_scenario(state, look)
     if not state.replayed:
         does = "cancels" if state.deferred is not None and not state.deferred.after else "stops"
-        parts.append(Part(f"{shown_key('stop', state.keys)} {does} it", look.dim, 8))
+        parts.append(Part(f"{shown_key('stop', state.keymap)} {does} it", look.dim, 8))
     return parts
 
 
-def _next(state: UiState, look: Look) -> list[Part]:
-    if not state.waiting:
+def _next_scenario(state: UiState, look: ThemeStyles) -> list[Part]:
+    if not state.pending_scenarios:
         return []
-    following = f"next: {clean(state.waiting[0], 40)}"
-    more = f" and {len(state.waiting) - 1} more" if len(state.waiting) > 1 else ""
+    following = f"next: {clean(state.pending_scenarios[0], 40)}"
+    more = f" and {len(state.pending_scenarios) - 1} more" if len(state.pending_scenarios) > 1 else ""
     return [Part(following + more, look.text, 4, following)]
 
 
-def _run(frame: Frame, look: Look, width: int) -> list[Part]:
+def _run_progress(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     state = frame.state
-    row = state.rows[state.running or ""]
+    row = state.rows[state.running_scenario or ""]
     assert row.started is not None
     elapsed, planned = max(0.0, frame.now - row.started.at), row.started.duration_s
     parts = [Part(f"▸ {row.scenario.name}", f"bold {look.accent}", 1)]
@@ -222,38 +225,38 @@ def _run(frame: Frame, look: Look, width: int) -> list[Part]:
     else:
         parts.append(Part(numbers.minutes(elapsed), look.text, 3))
     if state.rate is not None:
-        parts.append(Part(numbers.asked(state.rate), look.text, 4))
+        parts.append(Part(numbers.format_target_rate(state.rate), look.text, 4))
         if state.sample is not None and state.sample.not_started:
             parts.append(Part(f"{numbers.count(state.sample.not_started)} waiting", f"bold {look.warn}", 4))
     if state.phase is Phase.STOPPING:
         flight = f", {state.sample.in_flight} in flight" if state.sample and state.sample.in_flight else ""
         parts.append(Part(f"stopping{flight}", f"bold {look.warn}", 2, "stopping"))
-    parts += _next(state, look)
+    parts += _next_scenario(state, look)
     if row.started.step:
         parts.append(Part(clean(row.started.step, 60), look.dim, 6))
-    if words := reads_words(row.started.reads):
+    if words := read_routing_text(row.started.reads):
         parts.append(Part(words, look.dim, 6))
     if row.started.runs > 1:
         parts.append(Part(f"run {row.started.run} of {row.started.runs}", look.dim, 6))
     return parts
 
 
-def generator(frame: Frame, look: Look) -> list[Part]:
+def generator(frame: Frame, look: ThemeStyles) -> list[Part]:
     """Return the load generator's state: busy after one second over a limit, the bottleneck after longer."""
     sample: SecondSample | None = frame.state.sample
     limit = frame.state.limit
     if limit is not None:
         parts = [Part(f"generator ▲ limit for {limit.seconds} s", f"bold {look.warn}", 2, "generator ▲ limit", 4)]
-        parts.append(Part(clean(limit.reason, 120), look.warn, 7, _short_reason(frame)))
+        parts.append(Part(clean(limit.reason, 120), look.warn, 7, _short_limit_reason(frame)))
         if limit.advice:
             parts.append(Part(f"try {clean(limit.advice, 80)}", f"bold {look.warn}", 8))
         return parts
-    if sample is not None and over_limit(sample, frame.state.generator) is not None:
-        return [Part("generator ● busy", look.warn, 4), Part(_short_reason(frame), look.warn, 7)]
+    if sample is not None and exceeded_limit(sample, frame.state.generator) is not None:
+        return [Part("generator ● busy", look.warn, 4), Part(_short_limit_reason(frame), look.warn, 7)]
     if frame.screen_lag_s >= SCREEN_LAG_LIMIT_S:
         return [Part(f"generator ● ok, TUI lag {frame.screen_lag_s * 1000:.0f} ms", look.warn, 4)]
     parts = [Part("load generator ● ok", look.good, 4, "generator ● ok", 7)]
-    cpu = _busiest(sample) if sample is not None else None
+    cpu = _busiest_cpu(sample) if sample is not None else None
     if cpu is not None:
         parts.append(Part(f"cpu {numbers.per_cent(cpu)}", look.dim, 8))
     lag = max(sample.hub_lag_s if sample is not None else frame.state.loop_lag_s, frame.screen_lag_s)
@@ -264,23 +267,23 @@ def generator(frame: Frame, look: Look) -> list[Part]:
     return parts
 
 
-def _busiest(sample: SecondSample) -> float:
+def _busiest_cpu(sample: SecondSample) -> float:
     """Return the CPU use of the busiest load thread or worker, as a share of one core."""
     return max(sample.engine_cpu, *sample.worker_cpu.values(), 0.0)
 
 
-def _short_reason(frame: Frame) -> str:
+def _short_limit_reason(frame: Frame) -> str:
     sample = frame.state.sample
     if sample is None:
         return ""
-    if over_limit(sample, frame.state.generator) is Limit.LAG:
+    if exceeded_limit(sample, frame.state.generator) is GeneratorLimit.LAG:
         return f"event-loop lag {sample.hub_lag_s * 1000:.0f} ms"
-    cpu = _busiest(sample)
+    cpu = _busiest_cpu(sample)
     return f"cpu {numbers.per_cent(cpu)}" if cpu > CPU_LIMIT else "no free core"
 
 
-def watch(state: UiState, look: Look) -> list[Part]:
-    mode = state.watch
+def polling_interval(state: UiState, look: ThemeStyles) -> list[Part]:
+    mode = state.polling_mode
     if mode is None:
         return []
     every = numbers.short_interval(mode.pace.polls_every(mode.alert))
@@ -289,7 +292,7 @@ def watch(state: UiState, look: Look) -> list[Part]:
     return [Part(f"polling every {every}", look.dim, 11)]
 
 
-def replay(mark: ReplayMark, look: Look) -> Part:
+def replay_badge(mark: ReplayPosition, look: ThemeStyles) -> Part:
     place = f"{numbers.minutes(mark.position_s)} of {numbers.minutes(mark.length_s)}"
     speed = f"{mark.speed:g} ×"
     glyph, word = ("■", "ended") if mark.ended else ("‖", f"paused, {speed}") if mark.paused else ("▶", speed)
@@ -300,7 +303,7 @@ def _nodes(count: int) -> str:
     return "1 node" if count == 1 else f"{count} nodes"
 
 
-def cluster(state: UiState, look: Look) -> list[Part]:
+def cluster(state: UiState, look: ThemeStyles) -> list[Part]:
     """Return the cluster, its data, and the settings of the next runs."""
     config = state.config
     if config is None:
@@ -329,7 +332,7 @@ def cluster(state: UiState, look: Look) -> list[Part]:
     if config.rate_steps:
         changed.append(f"{','.join(map(str, config.rate_steps))}/s")
     elif config.rate is not None:
-        changed.append(numbers.asked(config.rate))
+        changed.append(numbers.format_target_rate(config.rate))
     if config.user_steps:
         changed.append(f"{','.join(map(str, config.user_steps))} users")
     if config.payload_steps:
@@ -340,7 +343,7 @@ def cluster(state: UiState, look: Look) -> list[Part]:
         changed.append(f"warm-up {config.warmup_s:g} s")
     if config.repeat > 1:
         changed.append(f"{config.repeat} runs")
-    if words := reads_words(config.reads):
+    if words := read_routing_text(config.reads):
         changed.append(words)
     if config.routing:
         changed.append(f"routing {config.routing}")

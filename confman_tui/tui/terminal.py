@@ -8,12 +8,12 @@ from collections.abc import MutableMapping
 
 from confman_tui.core.signs import LIMITED_TERMINALS
 
-_COPIES = (("tmux", "load-buffer", "-w", "-"), ("tmux", "load-buffer", "-"))
+_TMUX_COPY_COMMANDS = (("tmux", "load-buffer", "-w", "-"), ("tmux", "load-buffer", "-"))
 """Tried in order: ``-w`` also sets the outer terminal's clipboard, but needs tmux 3.2."""
-_WITHIN_S = 2.0
+_TMUX_TIMEOUT_S = 2.0
 
 
-def drop_misleading(environ: MutableMapping[str, str]) -> None:
+def drop_misleading_variables(environ: MutableMapping[str, str]) -> None:
     """Remove an empty ``NO_COLOR`` (meaningless, see no-color.org), ``COLORTERM`` where 24-bit colours would be misread
     (GNU screen), and ``COLUMNS`` and ``LINES``, which go stale, unless the terminal reports no size."""
     if not os.isatty(1) or all(os.get_terminal_size(1)):
@@ -27,17 +27,21 @@ def drop_misleading(environ: MutableMapping[str, str]) -> None:
         environ.pop("COLORTERM", None)
 
 
-def copied_by_tmux(text: str) -> bool:
+def copy_via_tmux(text: str) -> bool:
     """Copy through tmux, which by default drops clipboard escape codes; return False if that is not possible."""
     if not os.environ.get("TMUX"):
         return False
     try:
         return any(
             subprocess.run(
-                command, input=text.encode(), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, timeout=_WITHIN_S
+                command,
+                input=text.encode(),
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+                timeout=_TMUX_TIMEOUT_S,
             ).returncode
             == 0
-            for command in _COPIES
+            for command in _TMUX_COPY_COMMANDS
         )
     except (OSError, subprocess.TimeoutExpired):
         return False

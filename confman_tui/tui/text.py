@@ -71,9 +71,9 @@ def fit(text: str, width: int) -> str:
     return set_cell_size(text, width - 1).rstrip() + ELLIPSIS
 
 
-def wrap(text: str, width: int, most: int) -> list[str]:
+def wrap(text: str, width: int, max_lines: int) -> list[str]:
     """Wrap ``text`` between words into at most ``max_lines`` lines, with an ellipsis where it is cut."""
-    if width < 2 or most < 1:
+    if width < 2 or max_lines < 1:
         return []
     lines: list[str] = []
     line = ""
@@ -83,13 +83,13 @@ def wrap(text: str, width: int, most: int) -> list[str]:
         if cell_len(candidate) <= width:
             line = candidate
             continue
-        if len(lines) == most - 1:
+        if len(lines) == max_lines - 1:
             lines.append(fit(" ".join([line, *words[index:]]).strip(), width))
             return lines
         if line:
             lines.append(line)
         line = word
-        while cell_len(line) > width and len(lines) < most - 1:
+        while cell_len(line) > width and len(lines) < max_lines - 1:
             head = set_cell_size(line, width).rstrip()
             lines.append(head)
             line = line[len(head) :]
@@ -121,7 +121,7 @@ def line(width: int, left: Sequence[Part], right: Sequence[Part] = (), gap: str 
     """Lay out ``left`` and ``right`` in one line, shortening and then dropping the highest ranks until it fits."""
     pieces = [(part, side, False) for side, parts in enumerate((left, right)) for part in parts if part.text]
     while pieces:
-        if _needed(pieces, gap) <= width:
+        if _needed_width(pieces, gap) <= width:
             break
         index = max(range(len(pieces)), key=lambda at: (pieces[at][0].next_rank(pieces[at][2]), at))
         part, side, shortened = pieces[index]
@@ -132,7 +132,7 @@ def line(width: int, left: Sequence[Part], right: Sequence[Part] = (), gap: str 
     spans: list[str | tuple[str, str]] = []
     used = 0
     for side in (0, 1):
-        chosen = [(_words(part, shortened), part.style) for part, at, shortened in pieces if at == side]
+        chosen = [(_part_text(part, shortened), part.style) for part, at, shortened in pieces if at == side]
         if side and chosen:
             space = width - used - sum(cell_len(text) for text, _ in chosen) - len(gap) * (len(chosen) - 1)
             spans.append(" " * max(0, space))
@@ -145,10 +145,10 @@ def line(width: int, left: Sequence[Part], right: Sequence[Part] = (), gap: str 
     return Content.assemble(*spans)
 
 
-def _needed(pieces: Sequence[tuple[Part, int, bool]], gap: str) -> int:
-    texts = [_words(part, shortened) for part, _, shortened in pieces]
+def _needed_width(pieces: Sequence[tuple[Part, int, bool]], gap: str) -> int:
+    texts = [_part_text(part, shortened) for part, _, shortened in pieces]
     return sum(cell_len(text) for text in texts) + len(gap) * max(0, len(texts) - 1)
 
 
-def _words(part: Part, shortened: bool) -> str:
+def _part_text(part: Part, shortened: bool) -> str:
     return part.short or "" if shortened else part.text

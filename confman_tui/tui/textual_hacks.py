@@ -46,7 +46,7 @@ _PARTIAL_UPDATE_NAMES = {
     Widget: ("_get_style", "_set_dirty", "_dirty_regions", "_exchange_repaint_regions", "_repaint_required"),
     Screen: ("_compositor_refresh", "_dirty_widgets"),
 }
-TOO_LATE = (MountError, NoMatches, ScreenStackError)
+SHUTDOWN_ERRORS = (MountError, NoMatches, ScreenStackError)
 """What Textual raises for widgets that are mounted or queried while the app is closing."""
 
 
@@ -69,10 +69,10 @@ class CrashKeepingApp(App[int]):
     crash: BaseException | None = None
 
     def get_driver_class(self) -> type[Driver]:
-        return EnduringDriver
+        return HangupSafeDriver
 
     def _handle_exception(self, error: Exception) -> None:
-        if self._exit and isinstance(error, TOO_LATE):
+        if self._exit and isinstance(error, SHUTDOWN_ERRORS):
             return
         if self.crash is None:
             self.crash = error
@@ -113,7 +113,7 @@ class ScreenUnderDialogs(Screen[ScreenResultType]):
 # -- partial updates that make and write the changed cells only --------------------------------------------------------
 
 
-class OwnCells(Widget):
+class DirectCellsWidget(Widget):
     """A widget whose changed cells come straight from `render_line`; it must have no opacity, tint or hatch."""
 
     def styled(self, content: Content, base: VisualStyle) -> list[Segment]:
@@ -190,7 +190,7 @@ class CellsUpdate(CompositorUpdate):
 
 def _changed_cells(compositor: Any, changes: list[Region]) -> Iterator[tuple[int, int, list[Segment]]]:
     """Yield (line, column, cells) for each part of a changed span that one widget shows."""
-    panes = [_Pane(widget, *place) for widget, place in compositor.visible_widgets.items()]
+    panes = [_VisibleWidget(widget, *place) for widget, place in compositor.visible_widgets.items()]
     for y, begin, end in compositor._regions_to_spans(changes):
         hidden = [(begin, end)]
         for pane in panes:  # front to back
@@ -209,7 +209,7 @@ def _changed_cells(compositor: Any, changes: list[Region]) -> Iterator[tuple[int
                 break
 
 
-class _Pane:
+class _VisibleWidget:
     """The visible part of a widget."""
 
     def __init__(self, widget: Widget, region: Region, clip: Region) -> None:
@@ -221,10 +221,12 @@ class _Pane:
     @cached_property
     def _content(self) -> Region:
         """The region whose cells come straight from `render_line`; empty for other widgets."""
-        return self._region.shrink(self._widget.styles.gutter) if isinstance(self._widget, OwnCells) else Region()
+        return (
+            self._region.shrink(self._widget.styles.gutter) if isinstance(self._widget, DirectCellsWidget) else Region()
+        )
 
     @cached_property
-    def _look(self) -> tuple[Sequence[LineFilter], Color]:
+    def _filters_and_background(self) -> tuple[Sequence[LineFilter], Color]:
         return self._widget.get_line_filters(), self._widget.visual_style.background or BLACK
 
     def cells(self, y: int, left: int, right: int) -> list[Segment]:
@@ -233,7 +235,7 @@ class _Pane:
             x, top = self._region.offset
             return list(self._widget.render_lines(Region(left - x, y - top, right - left, 1))[0])
         cells = _cut(self._widget.render_line(y - own.y), left - own.x, right - own.x)
-        filters, background = self._look
+        filters, background = self._filters_and_background
         for each in filters:
             cells = each.apply(cells, background)
         return cells
@@ -266,7 +268,7 @@ def shown_rows(app: App[Any]) -> list[Strip]:
 # -- terminals that are closed while the screen runs -------------------------------------------------------------------
 
 
-class _EnduringFile(io.TextIOBase):
+class _HangupSafeFile(io.TextIOBase):
     """Writes to a terminal; drops everything once the terminal is gone."""
 
     def __init__(self, file: TextIO, gone: Callable[[], None]) -> None:
@@ -296,7 +298,7 @@ class _EnduringFile(io.TextIOBase):
         return self._file.isatty()
 
 
-class PatientParser(XTermParser):
+class PasteTimeoutParser(XTermParser):
     """Ends a paste whose end marker was lost: Textual 8.2 would take all further keys for pasted text."""
 
     QUIET_S = 1.0
@@ -306,11 +308,11 @@ class PatientParser(XTermParser):
         super().__init__(debug)
         self._last = ""
         """The latest input, long enough to contain a paste's start or end marker."""
-        self._heard = 0.0
+        self._last_input_at = 0.0
         self._pasting = False
 
     def feed(self, data: str) -> Iterable[Message]:
-        self._heard = time.monotonic()
+        self._last_input_at = time.monotonic()
         self._last = self._last[-len(BRACKETED_PASTE_END) :] + data
         if (place := max(map(self._last.rfind, (BRACKETED_PASTE_START, BRACKETED_PASTE_END)))) >= 0:
             self._pasting = self._last.startswith(BRACKETED_PASTE_START, place)
@@ -318,11 +320,11 @@ class PatientParser(XTermParser):
 
     def tick(self) -> Iterable[Message]:
         yield from super().tick()
-        if self._pasting and time.monotonic() - self._heard > self.QUIET_S:
+        if self._pasting and time.monotonic() - self._last_input_at > self.QUIET_S:
             yield from self.feed(BRACKETED_PASTE_END)
 
 
-class EnduringDriver(LinuxDriver):
+class HangupSafeDriver(LinuxDriver):
     """Textual's driver, changed so that the app ends when its terminal is gone, and resumes after any stop.
 
     In Textual 8.2 a write error ends the writer thread, and the event loop then blocks for ever on its full queue.
@@ -332,13 +334,13 @@ class EnduringDriver(LinuxDriver):
     def __init__(self, app: App[Any], **options: Any) -> None:
         super().__init__(app, **options)
         self._leave = partial(getattr(app, "request_quit", app.exit), EXIT_INTERRUPTED)
-        self._file = cast(Any, _EnduringFile(sys.__stderr__ or sys.stderr, lambda: self._leave()))
+        self._file = cast(Any, _HangupSafeFile(sys.__stderr__ or sys.stderr, lambda: self._leave()))
 
     def _sigcont_application(self, *_: object) -> None:
         # not within the signal's handler, which may have interrupted a writing
-        self._loop.call_soon_threadsafe(self._go_on)
+        self._loop.call_soon_threadsafe(self._resume_after_stop)
 
-    def _go_on(self) -> None:
+    def _resume_after_stop(self) -> None:
         if not self._auto_restart:
             return
         if not self._must_signal_resume:  # SIGSTOP left no time to give back the terminal
@@ -349,7 +351,7 @@ class EnduringDriver(LinuxDriver):
 
     def run_input_thread(self) -> None:
         """Read keys until the end. A closed terminal is an interruption, not a defect."""
-        linux_driver.XTermParser = PatientParser  # type: ignore[attr-defined]
+        linux_driver.XTermParser = PasteTimeoutParser  # type: ignore[attr-defined]
         # Textual insists on UTF-8: an umlaut typed in Latin-1, or an old terminal's mouse, would end the app.
         decoder = partial(codecs.getincrementaldecoder(sys.stdin.encoding), "ignore")
         vars(linux_driver)["getincrementaldecoder"] = lambda _: decoder

@@ -17,7 +17,7 @@ from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 MAX_IN_FLIGHT = 64
-SPARING_GAP_S = 0.5
+HANGING_WRITE_GAP_S = 0.5
 """The min time between a hanging write and the next write to a node with a connection limit. A write occupies its
 connection until the node finishes it, which may be long after its deadline."""
 
@@ -63,7 +63,7 @@ class WriteProbe:
         timeout_s: float = PROBE_TIMEOUT_S,
         max_in_flight: int = MAX_IN_FLIGHT,
         hanging_gap_s: float = 0.0,
-        booking: bool = True,
+        recording: bool = True,
         clock: Clock = now,
         run_id: str | None = None,
     ) -> None:
@@ -74,8 +74,8 @@ class WriteProbe:
         unique; None picks random digits. For ``hanging_gap_s``, see `HANGING_WRITE_GAP_S`.
         """
         self._probe_s = probe_s
-        self._paced = asyncio.Event()
-        self.booking = booking
+        self._interval_changed = asyncio.Event()
+        self.recording = recording
         """Whether each write gets its own key, so that it can be verified. Otherwise one key is overwritten, because
         ten new entries a second for hours would slow down the cluster's reads."""
         self.skipped = 0
@@ -122,13 +122,13 @@ class WriteProbe:
         """Set the longest time without a started write; 0: never write."""
         if probe_s != self._probe_s:
             self._probe_s = probe_s
-            self._paced.set()
+            self._interval_changed.set()
 
     def start(self) -> None:
         """Start probing, unless the probe is already running."""
         if self._loop is None:
             self._loop = asyncio.get_running_loop().create_task(self._run(), name="write-probe")
-            self._loop.add_done_callback(self._ended)
+            self._loop.add_done_callback(self._on_task_done)
 
     async def stop(self) -> None:
         """Stop probing, and wait at most 3 s for the writes in flight."""
@@ -146,10 +146,10 @@ class WriteProbe:
     async def _run(self) -> None:
         skipped_at = float("-inf")
         while True:
-            self._paced.clear()
+            self._interval_changed.clear()
             probe_s = self._probe_s
             if not probe_s:
-                await self._paced.wait()
+                await self._interval_changed.wait()
                 continue
             at = self._clock()
             last = self._last_started()
@@ -157,7 +157,7 @@ class WriteProbe:
             if at < due:
                 with contextlib.suppress(TimeoutError):
                     async with asyncio.timeout(min(due - at, probe_s)):
-                        await self._paced.wait()
+                        await self._interval_changed.wait()
                 continue
             hanging = {
                 node
@@ -169,9 +169,9 @@ class WriteProbe:
                 self.skipped += bool(nodes)
                 skipped_at = at
                 continue
-            self._send(self._next(nodes), at)
+            self._send(self._next_node(nodes), at)
 
-    def nudge(self, node: str) -> None:
+    def write_now(self, node: str) -> None:
         """Write at once to a new leader: users may be stalled on the old one, and its turn may be two intervals
         away."""
         if self._loop is not None and self._probe_s and len(self._in_flight) < self._max_in_flight:
@@ -184,9 +184,9 @@ class WriteProbe:
         self._sent += 1
         self._in_flight[task] = node
         self._latest[node] = task, at
-        task.add_done_callback(self._ended)
+        task.add_done_callback(self._on_task_done)
 
-    def _next(self, nodes: Sequence[str]) -> str:
+    def _next_node(self, nodes: Sequence[str]) -> str:
         """Return the next node, preferably one without a write in flight: each write to a silent node would double the
         time until a new leader is noticed."""
         waiting = set(self._in_flight.values())
@@ -201,8 +201,8 @@ class WriteProbe:
     async def _attempt(self, node: str, number: int, started: float) -> None:
         # Decided when the write is sent: one in flight when a run begins must not be recorded there, because its key is
         # overwritten after the run and it would seem lost.
-        booking = self.booking
-        key = f"{self.key_prefix}{(1 + number) % (1 << 24):06x}" if booking else self.idle_key
+        recording = self.recording
+        key = f"{self.key_prefix}{(1 + number) % (1 << 24):06x}" if recording else self.idle_key
         value = f"probe {self._run_id} {number}"
         outcome = WriteOutcome.UNKNOWN
         try:
@@ -210,10 +210,10 @@ class WriteProbe:
             node, outcome = attempt.node, attempt.outcome
         finally:
             # Even if it is cancelled at the end of the program it is recorded, because it may have happened.
-            kind, digest = Kind.PUT if booking else Kind.PROBE, value_digest(value)
+            kind, digest = Kind.PUT if recording else Kind.PROBE, value_digest(value)
             self._observer.ended(Operation(kind, PROBE_NAMESPACE, key, digest, started, self._clock(), node, outcome))
 
-    def _ended(self, task: asyncio.Task[None]) -> None:
+    def _on_task_done(self, task: asyncio.Task[None]) -> None:
         self._in_flight.pop(task, None)
         if not task.cancelled() and task.exception() is not None:
             _log.error("the write probe failed unexpectedly", exc_info=task.exception())

@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from itertools import cycle
 
 from confman_tui.clients.api import UnreachableError
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.cluster.states import PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
@@ -19,7 +19,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.tiers import REGISTER_NAMESPACE
 
 TIMEOUT_S = 2.0
-VALUE_BYTES = 256
+MAX_VALUE_BYTES = 256
 
 
 def register_key(run_id: str, number: int) -> str:
@@ -30,7 +30,7 @@ def register_value(run_id: str, value: int) -> str:
     return f"register {run_id} {value}"
 
 
-def value_in(run_id: str, text: str) -> int | None:
+def parse_register_value(run_id: str, text: str) -> int | None:
     """Return the number in a `register_value`, or None for any other text."""
     found = re.fullmatch(rf"(?a)register {re.escape(run_id)} ([1-9]\d{{0,8}})", text)
     return int(found[1]) if found else None
@@ -45,7 +45,7 @@ class RegisterWorkload:
 
     def __init__(
         self,
-        client: ConfmanClient,
+        client: ClusterClient,
         nodes: Sequence[str],
         writers_nodes: Callable[[], Sequence[str]],
         report: Callable[[Operation], None],
@@ -65,20 +65,20 @@ class RegisterWorkload:
         self._run_id = run_id
         self._pace = pace
         self._clock = clock
-        self._alert = False
-        self._hurry = asyncio.Event()
+        self._fast = False
+        self._pace_changed = asyncio.Event()
         self._tasks: list[asyncio.Task[None]] = []
 
     @property
     def keys(self) -> tuple[str, ...]:
         return tuple(register_key(self._run_id, number) for number in range(self._pace.registers))
 
-    def set_alert(self, alert: bool) -> None:
+    def set_fast(self, fast: bool) -> None:
         """Switch the higher rates that apply during fast polling on or off."""
-        if alert != self._alert:
-            self._alert = alert
-            self._hurry.set()
-            self._hurry = asyncio.Event()
+        if fast != self._fast:
+            self._fast = fast
+            self._pace_changed.set()
+            self._pace_changed = asyncio.Event()
 
     def start(self) -> None:
         loop = asyncio.get_running_loop()
@@ -92,21 +92,21 @@ class RegisterWorkload:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
 
-    async def _paced(self, per_s: float, due: float) -> float:
+    async def _sleep_until_due(self, per_s: float, due: float) -> float:
         """Sleep until ``due`` or a change of pace, and return when the next operation is due."""
         loop = asyncio.get_running_loop()
-        hurry = self._hurry
+        pace_changed = self._pace_changed
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout_at(due):
-                await hurry.wait()
-        interval = 1 / (per_s * (self._pace.alert_times if self._alert else 1.0))
-        return max(due, loop.time()) + interval if not hurry.is_set() else loop.time() + interval
+                await pace_changed.wait()
+        interval = 1 / (per_s * (self._pace.alert_times if self._fast else 1.0))
+        return max(due, loop.time()) + interval if not pace_changed.is_set() else loop.time() + interval
 
     async def _write_and_read(self) -> None:
         due = asyncio.get_running_loop().time()
         turn, keys, value = cycle(self._nodes), cycle(self.keys), 0
         while True:
-            due = await self._paced(self._pace.writes_per_s, due)
+            due = await self._sleep_until_due(self._pace.writes_per_s, due)
             key = next(keys)
             value += 1
             if await self._write(key, value) is WriteOutcome.ACKNOWLEDGED:
@@ -131,7 +131,7 @@ class RegisterWorkload:
         due = asyncio.get_running_loop().time()
         keys = cycle(self.keys)
         while True:
-            due = await self._paced(self._pace.reads_per_s, due)
+            due = await self._sleep_until_due(self._pace.reads_per_s, due)
             await self._read(next(keys), READER, node)
 
     async def _read(self, key: str, client: int, node: str) -> None:
@@ -139,13 +139,13 @@ class RegisterWorkload:
         value, outcome = NO_VALUE, WriteOutcome.ACKNOWLEDGED
         try:
             async with asyncio.timeout(TIMEOUT_S):
-                entry = await self._client.get_entry(node, REGISTER_NAMESPACE, key, VALUE_BYTES)
+                entry = await self._client.get_entry(node, REGISTER_NAMESPACE, key, MAX_VALUE_BYTES)
         except (TimeoutError, ClusterError) as error:
             if isinstance(error, UnreachableError) and error.kind is PollKind.NOT_SENT:
                 return  # a problem of this machine says nothing about the node
             outcome = WriteOutcome.REFUSED
         else:
             if entry is not None:
-                value = value_in(self._run_id, entry.value) or GARBAGE
+                value = parse_register_value(self._run_id, entry.value) or GARBAGE
         kind, end = Kind.REGISTER_READ, self._clock()
         self._report(Operation(kind, REGISTER_NAMESPACE, key, value, start, end, node, outcome, client=client))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import CATALOGUE, PRESETS
-from confman_tui.settings.values import size_words
+from confman_tui.settings.values import format_size
 from confman_tui.settings.workload import MAX_LISTED_VALUE, MAX_SEEDED_BYTES, MIN_UNIQUE_VALUE, OperationKind, Workload
 from confman_tui.systems import supports
 from confman_tui.systems.cas import LimitsValues
@@ -42,15 +42,15 @@ def _value_problem(workload: Workload, system: System, payload_bytes: int, paylo
     sizes, facts = workload.sizes(payload_bytes), system.facts
     if workload.value_sizes and max(sizes) > facts.largest_value and not isinstance(system, LimitsValues):
         return (
-            f"value_size {size_words(max(sizes))} is too large; {facts.title} takes {size_words(facts.largest_value)}"
+            f"value_size {format_size(max(sizes))} is too large; {facts.title} takes {format_size(facts.largest_value)}"
         )
     if OperationKind.LIST in workload.mix and max(sizes) > MAX_LISTED_VALUE:
-        return f"list allows a value_size of at most {size_words(MAX_LISTED_VALUE)}"
+        return f"list allows a value_size of at most {format_size(MAX_LISTED_VALUE)}"
     for kind in (OperationKind.OVERWRITE, OperationKind.CAS):
         if kind in workload.mix and min(sizes) < MIN_UNIQUE_VALUE:
             return f"{kind} needs a value_size of at least {MIN_UNIQUE_VALUE} bytes to tell its writes apart"
     if OperationKind.OVERWRITE in workload.mix and payload_kind is PayloadKind.SAME:
         return "overwrite can't be verified with --payload-kind same; use random or json"
     if (total := workload.keys * workload.mean_bytes(payload_bytes)) > MAX_SEEDED_BYTES:
-        return f"keys times value_size is {size_words(total)}; the limit is {size_words(MAX_SEEDED_BYTES)}"
+        return f"keys times value_size is {format_size(total)}; the limit is {format_size(MAX_SEEDED_BYTES)}"
     return ""

@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 
 import psutil
 
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import ClusterError
 from confman_tui.demo.etcd import EtcdCluster
 from confman_tui.demo.supervisor import DemoCluster
@@ -51,7 +51,7 @@ class ClusterUnderTest:
     def leader(self) -> str:
         """The node that leads; waits for one."""
 
-        async def leads(client: ConfmanClient) -> str | None:
+        async def leads(client: ClusterClient) -> str | None:
             for node in self.nodes:
                 with contextlib.suppress(ClusterError):
                     if (await client.status(node)).leads:
@@ -82,7 +82,7 @@ class ClusterUnderTest:
         keys = [(name, f"key-{secrets.token_hex(6)}") for name in NAMESPACES for _ in range(KEYS_EACH)]
         leader = self.leader()
 
-        async def write(client: ConfmanClient) -> None:
+        async def write(client: ClusterClient) -> None:
             for name in NAMESPACES:
                 await client.put_namespace(leader, name)
             for name, key in (*keys, (PROBE_NAMESPACE, "probe")):
@@ -95,7 +95,7 @@ class ClusterUnderTest:
         """Remove what `seed` and a run of the stock command wrote."""
         leader = self.leader()
 
-        async def remove(client: ConfmanClient) -> None:
+        async def remove(client: ClusterClient) -> None:
             for name in (*NAMESPACES, PROBE_NAMESPACE):
                 await client.delete_namespace(leader, name)
                 # a namespace that was never made keeps its entries through that
@@ -104,10 +104,10 @@ class ClusterUnderTest:
 
         self._do(remove)
 
-    def _do(self, work: Callable[[ConfmanClient], Awaitable[_T]]) -> _T:
+    def _do(self, work: Callable[[ClusterClient], Awaitable[_T]]) -> _T:
         async def whole() -> _T:
             secret = "" if self.system == ETCD.facts.name else self.key
-            async with ConfmanClient(secret, nodes=self.nodes, timeout_s=30.0, access=Access(self.system)) as client:
+            async with ClusterClient(secret, nodes=self.nodes, timeout_s=30.0, access=Access(self.system)) as client:
                 return await work(client)
 
         return asyncio.run(whole())

@@ -13,7 +13,7 @@ import json
 from pathlib import Path
 
 from confman_tui.load.engine import Engine
-from confman_tui.load.locust_setup import prepare
+from confman_tui.load.locust_setup import prepare_locust
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 from confman_tui.settings.scenarios import Target
 from confman_tui.settings.workload import Workload
@@ -40,7 +40,7 @@ def main() -> None:
     parser.add_argument("registry", type=Path, metavar="keys_file")
     options = parser.parse_args()
     keys = read_registry(options.registry)
-    prepare()
+    prepare_locust()
     engine = Engine()
     engine.start()
     engine.set_targets(options.url, (options.url,))

@@ -50,7 +50,7 @@ class FedConductor:
             self._thread.join(timeout_s)
         return self._thread is None or not self._thread.is_alive()
 
-    def leave_behind(self) -> str:
+    def leftover_data_text(self) -> str:
         return ""
 
     def preview_fault(self, kind: FaultKind, node: str) -> FaultPlan:

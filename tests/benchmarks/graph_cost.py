@@ -17,14 +17,14 @@ import msgspec
 import psutil
 from rich.style import Style
 
-from confman_tui.core.child_process.pipes import line_of
+from confman_tui.core.child_process.pipes import encode_message
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.drawing import draw
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot
 from confman_tui.tui.charts.lanes import Lanes
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.charts.spec import DrawGraph, GraphDrawn, GraphSpec, Rows
-from confman_tui.tui.charts.strips import Picture, Row
+from confman_tui.tui.charts.strips import Row, StripCache
 from confman_tui.tui.history.history import History
 from tests.support.chart_history import NODES, Feed
 
@@ -68,10 +68,10 @@ def request(plot: Plot, history: History, window: TimeWindow, width: int, height
     """What the screen does before a graph is drawn."""
     spec = plot.spec(window.axis(now()), history, width, height)
     assert spec is not None
-    return line_of(DrawGraph(1, msgspec.Raw(msgspec.json.encode(spec))))
+    return encode_message(DrawGraph(1, msgspec.Raw(msgspec.json.encode(spec))))
 
 
-def answer(line: bytes, picture: Picture, styles: list[Style], empty: list[Row], width: int) -> None:
+def answer(line: bytes, picture: StripCache, styles: list[Style], empty: list[Row], width: int) -> None:
     """What the screen does after it was drawn, when all of it changed (both ways, so that it can be repeated)."""
     rows = msgspec.json.decode(line, type=GraphDrawn).rows
     picture.update(empty, styles, width)
@@ -81,7 +81,7 @@ def answer(line: bytes, picture: Picture, styles: list[Style], empty: list[Row],
 def redraw(asked: bytes) -> bytes:
     """What the renderer does."""
     request = msgspec.json.decode(asked, type=DrawGraph)
-    return line_of(GraphDrawn(request.id, draw(msgspec.json.decode(request.graph, type=GraphSpec))))
+    return encode_message(GraphDrawn(request.id, draw(msgspec.json.decode(request.graph, type=GraphSpec))))
 
 
 def timeline(lanes: Lanes, history: History, window: TimeWindow, width: int, numbers: Numbers, now: Clockwork) -> None:
@@ -114,7 +114,7 @@ def bursts(times: int) -> float:
             empty: list[Row] = [[" " * width, 0] for _ in range(height)]
             parts += [
                 (f"{name} request", ask, True),
-                (f"{name} answer", partial(answer, line, Picture(), styles, empty, width), True),
+                (f"{name} answer", partial(answer, line, StripCache(), styles, empty, width), True),
                 (f"{name} drawing", partial(redraw, asked), False),
             ]
         parts.append(("timeline", partial(timeline, Lanes(), history, window, wide, Numbers(), Clockwork()), True))

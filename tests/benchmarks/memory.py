@@ -170,7 +170,7 @@ class FedEngine:
             clock.now = begun + second + 1
             writer = files._writer
             writer._stats_history_data_rows(writer.stats_history_csv_writer, clock.now)
-            bucket = recorder.cut(clock.now, shared, users=plan.users, engine_cpu=0.6, hub_lag_s=0.001)
+            bucket = recorder.close_second(clock.now, shared, users=plan.users, engine_cpu=0.6, hub_lag_s=0.001)
             self.each_second(clock.now, True)
             on_sample(totals.add(bucket))
             await asyncio.sleep(0)
@@ -236,7 +236,7 @@ def watch_of(cluster: Any) -> Callable[[float, bool], None]:
         if not whole:
             return
         cpu = dict.fromkeys(NODES, 0.2)
-        cluster.watch.latest = GeneratorSample(at, 1.0, 0.7, 0.8, 0.001, None, 0.01, cpu)
+        cluster.generator_monitor.latest = GeneratorSample(at, 1.0, 0.7, 0.8, 0.001, None, 0.01, cpu)
         for poll in range(POLLS_PER_S):
             for node in NODES:
                 sent = at - 1 + poll / POLLS_PER_S
@@ -254,7 +254,7 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
     from confman_tui.results.tables.results_table import results_table
     from confman_tui.session.events import ScenarioStarted
     from confman_tui.session.saving.run_recorder import ScenarioRun
-    from confman_tui.session.target.connection import Connection
+    from confman_tui.session.target.connection import ClusterConnection
     from confman_tui.session.target.identify import ClusterFound
     from confman_tui.settings import resolve
 
@@ -264,22 +264,22 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
         settings = resolve("bench", {"output-dir": folder, "duration": "1h"}, {}).settings
         printer = Printer(nowhere)
         engine: Any = FedEngine(clock, seconds, rate)
-        cluster = Connection(settings, ClusterFound(NODES), None, engine, printer, asyncio.Event(), clock)
+        cluster = ClusterConnection(settings, ClusterFound(NODES), None, engine, printer, asyncio.Event(), clock)
         monitor = cluster.monitor
         plan = run_plan(kind, seconds)
         run = ScenarioRun(plan, settings, 100, engine, cluster, printer, clock)
         cluster.incidents.availability = run.availability
-        monitor.start_booking()
+        monitor.start_recording()
         engine.each_second = watch_of(cluster)
         printer(ScenarioStarted(plan.scenario, clock.now, plan.users, plan.duration_s, 100, 1024))
         used["before"] = now_mb()
         with run.recording() as recorded:
-            future = engine.run(recorded, on_sample=run.post_sample, observer=monitor.book)
+            future = engine.run(recorded, on_sample=run.post_sample, observer=monitor.recorder)
             outcome = await asyncio.wrap_future(future)
             run.outcome = outcome
         used["after_run"], used["peak_run"] = now_mb(), peak_mb()
         used["requests"] = outcome.requests
-        log = monitor.stop_booking()
+        log = monitor.stop_recording()
         used["writes"], used["log"] = log.count(), log.count() * RECORD.size / 1e6
         verification = None
         if verified and log.count():
@@ -302,9 +302,9 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
 
 def child(kind: str, seconds: int, rate: int, verified: int) -> None:
     """One kind of run, in this process."""
-    from confman_tui.load.locust_setup import prepare
+    from confman_tui.load.locust_setup import prepare_locust
 
-    prepare()
+    prepare_locust()
     print(json.dumps(asyncio.run(feed(kind, seconds, rate, verified))))
 
 

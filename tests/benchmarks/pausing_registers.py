@@ -29,7 +29,7 @@ def _look(observer: Observer, path: Path, present: str) -> None:
     """Do what the file says. The registers are new ones after each pause."""
     wanted = path.read_text()
     if wanted == UNCHECKED != present:
-        observer.drop_registers()
+        observer.stop_registers_nowait()
     elif wanted == CHECKED != present:
         _start(observer, secrets.token_hex(4))
     _looks[:] = [asyncio.get_running_loop().call_later(LOOK_EVERY_S, _look, observer, path, wanted)]

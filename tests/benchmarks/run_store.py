@@ -56,7 +56,7 @@ def logging(rate: int, seconds: int) -> None:
         log = LatencyLog(path, START)
         began = time.thread_time()
         for number, one in enumerate(whole):
-            log.second(START + number, START + number + 1, one)
+            log.append_interval(START + number, START + number + 1, one)
         took = time.thread_time() - began
         log.close()
         size = path.stat().st_size

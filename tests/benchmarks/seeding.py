@@ -8,7 +8,7 @@ import asyncio
 import time
 from urllib.parse import urlsplit
 
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core import event_loop
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access
@@ -18,7 +18,7 @@ from tests.benchmarks.cluster_under_test import NAMESPACES, SIZE, cluster_under_
 
 
 async def ours(system, key, leader, entries):
-    async with ConfmanClient(key, timeout_s=60, access=Access(system)) as client:
+    async with ClusterClient(key, timeout_s=60, access=Access(system)) as client:
         began = time.perf_counter()
         await seeding.fill(client, lambda: leader, NAMESPACES, entries, SIZE, lambda *_: None, asyncio.Event())
         return entries / (time.perf_counter() - began)

@@ -33,7 +33,7 @@ def _end(environment: Any, **_: Any) -> None:
     shared = context.context_of(environment)
     assert shared is not None
     (recorder, totals), ended = _kept[-1], now()
-    totals.add(recorder.cut(ended, shared, users=0))
+    totals.add(recorder.close_second(ended, shared, users=0))
     outcome = totals.outcome(ended, stopped_early=False)
     Path(os.environ["OBSERVER_OUT"]).write_text(
         json.dumps(

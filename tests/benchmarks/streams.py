@@ -13,7 +13,7 @@ from pathlib import Path
 
 import psutil
 
-from confman_tui.observer.stream_messages import MODULE
+from confman_tui.observer.stream_messages import STREAM_PROCESS_MODULE
 from tests.support.streams import findings, running, workload
 
 
@@ -28,7 +28,10 @@ def cost(kind: str, count: int, flags: list[str]) -> tuple[float, float, float]:
             while program.process.poll() is None:
                 with suppress(psutil.Error):
                     main = psutil.Process(program.process.pid)
-                    for one in (main, *(child for child in main.children() if MODULE in child.cmdline())):
+                    for one in (
+                        main,
+                        *(child for child in main.children() if STREAM_PROCESS_MODULE in child.cmdline()),
+                    ):
                         cpu[one.pid] = sum(one.cpu_times()[:2])
                         memory[one.pid] = max(memory.get(one.pid, 0), one.memory_info().rss)
                 time.sleep(0.2)

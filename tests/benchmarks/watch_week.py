@@ -20,7 +20,7 @@ from pathlib import Path
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.cluster.watch_mode import WatchPace
-from confman_tui.cluster.watched import Watched
+from confman_tui.cluster.watched import WatchSummary
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.session.event_log.recording import EVENTS, Recording
@@ -36,7 +36,7 @@ from confman_tui.session.events import (
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui import updates
 from confman_tui.tui.history.history import History
-from confman_tui.tui.state import initial
+from confman_tui.tui.state import initial_state
 from tests.benchmarks.memory import peak_mb
 from tests.support import result_samples, screen_story
 from tests.support.screen_story import NODES, START
@@ -78,8 +78,8 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--days", type=float, default=7.0)
     days = parser.parse_args().days
-    state, history = initial(CATALOGUE), History()
-    state.watched = Watched()
+    state, history = initial_state(CATALOGUE), History()
+    state.watched = WatchSummary()
     with tempfile.TemporaryDirectory() as folder:
         manifest = Manifest(id="week", kind="watch", started=START, scenario="watch", tier="")
         recording = Recording(RunFolder(Path(folder), manifest), START, (), sys.exit, sparse=True)

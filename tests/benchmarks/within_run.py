@@ -18,7 +18,7 @@ from pathlib import Path
 from hdrh.histogram import HdrHistogram
 from hdrh.log import HistogramLogReader
 
-from confman_tui.load.histogram import DIGITS, HIGHEST_US, LOWEST_US
+from confman_tui.load.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
 
 STRETCH_S = 3.0
 """Of each way, in each round."""
@@ -76,7 +76,7 @@ def seconds_of(folder: Path) -> Iterator[tuple[float, float, HdrHistogram]]:
 
 
 def _histogram() -> HdrHistogram:
-    return HdrHistogram(LOWEST_US, HIGHEST_US, DIGITS)
+    return HdrHistogram(LOWEST_US, HIGHEST_US, SIGNIFICANT_DIGITS)
 
 
 def report(ways: Sequence[str], stretches: Sequence[Stretch], folder: Path, least_rps: float) -> bool:

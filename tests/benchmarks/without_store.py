@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.__main__ import main
-from confman_tui.session.saving.run_keeping import RunKeeping
+from confman_tui.session.saving.run_keeping import RunSaver
 
 
 def begin_run(*_: object, **__: object) -> None:
@@ -11,5 +11,5 @@ def begin_run(*_: object, **__: object) -> None:
 
 
 if __name__ == "__main__":
-    RunKeeping.begin_run = begin_run  # type: ignore[method-assign]
+    RunSaver.begin_run = begin_run  # type: ignore[method-assign]
     main()

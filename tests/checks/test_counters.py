@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.counters import check_counters
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.history.finding import Status
+from confman_tui.history.finding import FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from tests.support.operations import log_of
@@ -44,7 +44,7 @@ def check(swaps, finals):
 )
 def test_a_planted_violation_fails_with_evidence(swaps, finals, lost, doubled):
     finding = check([("a", *swap) for swap in swaps], finals)
-    assert (finding.status, finding.exit_code) == (Status.FAILED, 5)
+    assert (finding.status, finding.exit_code) == (FindingStatus.FAILED, 5)
     assert (finding.metrics["lost"], finding.metrics["doubled"]) == (lost, doubled)
     assert "the swap from" in finding.evidence.notes[0]
 
@@ -63,11 +63,11 @@ def test_a_correct_server_passes_whatever_happens_to_its_responses(attempts, shu
         counters[key] += applied
         swaps.append((key, expected + 1, {"answer": OK if applied else CONFLICT, "refuse": REFUSED}.get(fate, UNKNOWN)))
     shuffler.shuffle(swaps)
-    assert check(swaps, counters).status is Status.PASSED
+    assert check(swaps, counters).status is FindingStatus.PASSED
 
 
 def test_counts_in_several_blocks_stay_apart():
-    assert check([("a", value, OK) for value in range(1, 3001)], {"a": 3000}).status is Status.PASSED
+    assert check([("a", value, OK) for value in range(1, 3001)], {"a": 3000}).status is FindingStatus.PASSED
 
 
 def test_too_little_evidence_never_passes():

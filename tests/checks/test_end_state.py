@@ -7,8 +7,8 @@ import pytest
 from confman_tui.checks.end_state import end_state_finding, gray_failures, member_problems
 from confman_tui.cluster.health.model import (
     ClusterHealth,
-    Evidence,
     HealthFinding,
+    MemberEvidence,
     MemberHealth,
     Problem,
     Role,
@@ -33,18 +33,18 @@ def test_the_outage_comes_before_the_nodes_and_neither_changes_the_exit_code():
 def problems(role, since, evidence=None, **options):
     """Of n3 at 100 s, after a load that began at 90 s."""
     view = view_of("Lfn" if role is Role.NOT_READY else "Lff", since)
-    member = MemberHealth("n3", URLS[2], role, True, evidence=evidence or Evidence(responds=True))
+    member = MemberHealth("n3", URLS[2], role, True, evidence=evidence or MemberEvidence(responds=True))
     found = member_problems(ClusterHealth(100.0, (member,)), replace(view, at=100.0), 90.0, **options)
     return [brief for brief, _ in found]
 
 
 def test_a_member_that_serves_nothing_is_named():
     assert problems(Role.NOT_READY, 95.0) == ["node not serving"]
-    assert problems(Role.FOLLOWER, 99.9, Evidence(responds=True, serves=False)) == ["node not serving"]
+    assert problems(Role.FOLLOWER, 99.9, MemberEvidence(responds=True, serves=False)) == ["node not serving"]
     assert problems(Role.NOT_READY, 80.0, disturbed=True) == ["node not serving"]
 
 
-def test_a_hiccup_and_the_effects_of_our_own_faults_are_not():
+def test_brief_failures_and_effects_of_injected_faults_are_not_reported():
     assert problems(Role.FOLLOWER, 80.0) == problems(Role.NOT_READY, 99.5) == []
     assert problems(Role.NOT_READY, 95.0, disturbed=True) == problems(Role.NOT_READY, 95.0, faulted=[URLS[2]]) == []
 
@@ -60,6 +60,6 @@ def test_a_hiccup_and_the_effects_of_our_own_faults_are_not():
 )
 def test_a_gray_failure_during_the_run_is_named_once(kind, lasts, expected):
     record, findings = HealthRecord(), (HealthFinding(kind, Severity.DEGRADED, "text", "advice"),)
-    record.take(ClusterHealth(1.0, (), findings))
-    record.take(ClusterHealth(2.0, (), findings * lasts))
+    record.add(ClusterHealth(1.0, (), findings))
+    record.add(ClusterHealth(2.0, (), findings * lasts))
     assert list(gray_failures(record)) == expected

@@ -4,14 +4,14 @@ import pytest
 from msgspec.structs import replace
 
 from confman_tui.checks.recorder import HistoryRecorder
-from confman_tui.load.causes import of_outcome
+from confman_tui.load.causes import failure_from_response
 from confman_tui.systems import SYSTEMS
 from tests.support.operations import put
 
 
 @pytest.mark.parametrize(("status", "body", "periods"), [(413, b"too large", 0), (500, b"No cluster leader", 1)])
 def test_only_a_refusal_for_the_clusters_state_is_downtime(status, body, periods):
-    failure, recorder = of_outcome(status, SYSTEMS["consul"].outcome(status, body), "n"), HistoryRecorder()
+    failure, recorder = failure_from_response(status, SYSTEMS["consul"].outcome(status, body), "n"), HistoryRecorder()
     for tick in range(300):
         write = put("bench", "key", 0, tick / 100, tick / 100 + 0.005)
         if 100 <= tick < 200:

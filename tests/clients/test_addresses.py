@@ -14,7 +14,7 @@ from confman_tui.clients.addresses import (
     parse_nodes,
     port_of,
 )
-from confman_tui.clients.node_names import MOST_OTHERS, NodeNames, short_names
+from confman_tui.clients.node_names import MAX_ALIASES, NodeNames, short_names
 from confman_tui.core.errors import UsageError
 
 A, B, C = (f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
@@ -185,19 +185,19 @@ def test_a_name_that_another_node_uses_now_means_that_node():
     names = NodeNames((A, B))
     names.learn("http://10.0.0.1:80", A)
     names.learn("http://10.0.0.1:80", B)
-    assert names.others == {"http://10.0.0.1:80": B}
+    assert names.aliases == {"http://10.0.0.1:80": B}
     for last in range(200):
         names.learn(f"http://10.0.1.{last}:80", A)
     assert names.match("http://10.0.1.199:80") == A
-    assert len(names.others) == MOST_OTHERS
+    assert len(names.aliases) == MAX_ALIASES
 
 
 def test_a_guess_by_port_can_be_refuted_and_a_learned_name_cannot():
     names = NodeNames((A, B))
     assert names.match("http://elsewhere:6100") == A
-    names.refute("http://elsewhere:6100")
+    names.reject_guess("http://elsewhere:6100")
     assert names.match("http://elsewhere:6100") is None
     names.learn("http://elsewhere:6100", B)
-    names.refute("http://elsewhere:6100")
+    names.reject_guess("http://elsewhere:6100")
     assert names.match("http://elsewhere:6100") == B
     assert NodeNames((A,)).match("http://elsewhere:6100") is None, "the port of a single node says nothing"

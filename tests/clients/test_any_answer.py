@@ -14,7 +14,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from confman_tui.clients import bounds
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.core.errors import ConfmanTuiError
 from confman_tui.systems.interface import Access, Account
@@ -102,7 +102,7 @@ REPLIES = st.builds(
     raw=RAW,
 ) | st.builds(bomb, st.just(4))
 
-Ask = Callable[[ConfmanClient, str], Awaitable[Any]]
+Ask = Callable[[ClusterClient, str], Awaitable[Any]]
 
 
 async def _each(client, node):
@@ -127,7 +127,7 @@ ASKS: list[Ask] = [
     lambda client, node: client.attempt_put(node, "n", "k", "v", LIMIT_S),
     lambda client, node: survey(client, node),
     lambda client, node: owners(client, node, ["small"]),
-    lambda client, node: LeaderRequests(lambda: node, patience_s=LIMIT_S).do(
+    lambda client, node: LeaderRequests(lambda: node, stall_timeout_s=LIMIT_S).run_on_leader(
         lambda leader: client.put_namespace(leader, "n")
     ),
     lambda client, node: poll_once((node,), deadline_s=LIMIT_S),
@@ -158,7 +158,7 @@ async def _scene(replies, light, access):
     async with hostile(choose) as node, hostile(choose) as other, hostile(Reply()) as foreign:
         places |= {"//{foreign}": foreign.url[5:], "{self}": node.url, "{other}": other.url, "{foreign}": foreign.url}
         nodes = (node.url, other.url)
-        async with ConfmanClient(ADMIN, nodes=nodes, timeout_s=LIMIT_S, light=light, access=access) as client:
+        async with ClusterClient(ADMIN, nodes=nodes, timeout_s=LIMIT_S, light=light, access=access) as client:
             yield client, node.url
         assert foreign.server.connections == 0
 
@@ -177,9 +177,9 @@ async def _ask(ask, replies, light, access):
 @pytest.fixture
 def small(monkeypatch):
     """Bounds that are reached sooner."""
-    monkeypatch.setattr(bounds, "LIST_BYTES", 2 << 20)
-    monkeypatch.setattr(bounds, "KEPT_LIST_BYTES", 1 << 20)
-    monkeypatch.setattr("confman_tui.workloads.data.seeding._FINISH_S", LIMIT_S)
+    monkeypatch.setattr(bounds, "MAX_STREAMED_LIST_BYTES", 2 << 20)
+    monkeypatch.setattr(bounds, "MAX_BUFFERED_BYTES", 1 << 20)
+    monkeypatch.setattr("confman_tui.workloads.data.seeding._STOP_GRACE_S", LIMIT_S)
 
 
 def _fuzz(examples):

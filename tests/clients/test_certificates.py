@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import trustme
 
-from confman_tui.clients.certificates import CLIENT, read_expiries
+from confman_tui.clients.certificates import CLIENT_CERTIFICATE, read_expiries
 from confman_tui.clients.tls import TlsOptions
 
 EXPIRED, GENERALIZED_TIME = datetime(2020, 1, 2, 3, 4, tzinfo=UTC), datetime(2055, 6, 7, tzinfo=UTC)
@@ -23,5 +23,8 @@ async def test_client_server_and_the_ca_in_use(tmp_path):
         found = dict(await read_expiries([node], TlsOptions(str(tmp_path / "ca.pem"), False, str(tmp_path / "me.pem"))))
         unrelated = dict(await read_expiries([node], TlsOptions(str(tmp_path / "others.pem"))))
     assert found.pop("the CA certificate") > GENERALIZED_TIME.timestamp()
-    assert found == {CLIENT: GENERALIZED_TIME.timestamp(), f"the certificate of {node}": EXPIRED.timestamp()}
+    assert found == {
+        CLIENT_CERTIFICATE: GENERALIZED_TIME.timestamp(),
+        f"the certificate of {node}": EXPIRED.timestamp(),
+    }
     assert list(unrelated) == [f"the certificate of {node}"]

@@ -8,14 +8,14 @@ from confman_tui.clients.api import (
     KeyReadOnlyError,
     KeyRefusedError,
     NoLeaderError,
-    NotConfmanError,
     NotReplicatedError,
     RedirectedAgainError,
     RedirectedAwayError,
     RejectedError,
+    UnknownSystemError,
     UnreachableError,
 )
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.cluster.states import PollKind
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_outcome import WriteOutcome
@@ -36,7 +36,7 @@ async def leader_and_follower(demo):
 
 async def test_namespaces_and_entries_on_a_real_cluster(demo):
     leader, follower = await leader_and_follower(demo)
-    async with ConfmanClient(ADMIN, nodes=demo.urls) as client:
+    async with ClusterClient(ADMIN, nodes=demo.urls) as client:
         # Writes on a follower follow its redirect, and only one.
         for node, name in ((leader, "client-a"), (follower, "client b/?")):
             await client.put_namespace(node, name, "what it is", "whose it is")
@@ -66,7 +66,7 @@ async def test_namespaces_and_entries_on_a_real_cluster(demo):
 
 async def test_entries_are_counted_whatever_their_values_hold(demo):
     leader, _ = await leader_and_follower(demo)
-    async with ConfmanClient(ADMIN, nodes=demo.urls) as client:
+    async with ClusterClient(ADMIN, nodes=demo.urls) as client:
         before = await client.count_entries(leader)
         for number, value in enumerate(('{"ns":"x"}', '"ns":"', "ns", '\\"ns":"', "x" * 100_000)):
             await client.put_entry(leader, "count", f"ns{number}", value)
@@ -78,16 +78,16 @@ async def test_entries_are_counted_whatever_their_values_hold(demo):
         assert await client.count_entries(leader) == before
 
 
-async def test_only_a_nodes_own_word_makes_it_the_leader_that_is_asked(demo):
+async def test_a_node_counts_as_leader_only_by_its_own_status(demo):
     leader, follower = await leader_and_follower(demo)
-    async with ConfmanClient(ADMIN, nodes=demo.urls) as client:
-        await client.check_leads(leader)
+    async with ClusterClient(ADMIN, nodes=demo.urls) as client:
+        await client.require_leader(leader)
         with pytest.raises(NoLeaderError, match="is not the leader"):
-            await client.check_leads(follower)
+            await client.require_leader(follower)
     restarted = json.dumps({"cluster": {"role": "follower", "leaderKnown": False, "leader": None, "term": 3}})
-    async with answering(http(503, restarted)) as server, ConfmanClient(ADMIN) as client:
+    async with answering(http(503, restarted)) as server, ClusterClient(ADMIN) as client:
         with pytest.raises(NoLeaderError):
-            await client.check_leads(server.url)
+            await client.require_leader(server.url)
 
 
 @pytest.mark.parametrize("size", [1, 2, 7, 64, 65, 129, 4096])
@@ -100,7 +100,7 @@ async def test_counting_does_not_depend_on_how_the_body_is_cut(size):
     )
     async with (
         answering(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks + b"0\r\n\r\n") as server,
-        ConfmanClient(ADMIN, timeout_s=90, connect_s=90) as client,
+        ClusterClient(ADMIN, timeout_s=90, connect_s=90) as client,
     ):
         assert await client.count_entries(server.url) == 85
 
@@ -108,12 +108,12 @@ async def test_counting_does_not_depend_on_how_the_body_is_cut(size):
 async def test_api_keys_without_permission_are_reported(demo):
     leader, follower = await leader_and_follower(demo)
     port = leader.rpartition(":")[2]
-    async with ConfmanClient("nonsense-key", nodes=demo.urls) as client:
+    async with ClusterClient("nonsense-key", nodes=demo.urls) as client:
         with pytest.raises(KeyRefusedError) as refused:
             await client.list_namespaces(leader)
         assert str(refused.value) == (f"401 from :{port}: the API key was refused; --api-key or CONFMAN_BENCH_API_KEY")
         assert (await client.attempt_put(follower, "a", "b", "c")).outcome is WriteOutcome.REFUSED
-    async with ConfmanClient(READER, nodes=demo.urls) as client:
+    async with ClusterClient(READER, nodes=demo.urls) as client:
         assert isinstance(await client.list_namespaces(follower), list)
         with pytest.raises(KeyReadOnlyError, match="this key may read but not write"):
             await client.put_entry(leader, "a", "b", "c")
@@ -125,7 +125,7 @@ async def test_api_keys_without_permission_are_reported(demo):
 async def test_the_api_key_is_in_no_text(demo):
     leader, _ = await leader_and_follower(demo)
     secret = "very-secret-key"
-    async with ConfmanClient(secret, nodes=demo.urls) as client:
+    async with ClusterClient(secret, nodes=demo.urls) as client:
         texts = [repr(client), str(client)]
         for node in (leader, f"http://127.0.0.1:{free_port()}"):
             try:
@@ -138,7 +138,7 @@ async def test_the_api_key_is_in_no_text(demo):
 
 async def test_a_write_is_attempted_once_and_its_outcome_returned(demo):
     leader, follower = await leader_and_follower(demo)
-    async with ConfmanClient(ADMIN, nodes=demo.urls) as client:
+    async with ClusterClient(ADMIN, nodes=demo.urls) as client:
         direct = await client.attempt_put(leader, "client-w", "k", "1")
         assert (direct.outcome, direct.node, direct.status, direct.redirected) == (0, leader, 200, False)
         around = await client.attempt_put(follower, "client-w", "k", "2")
@@ -166,18 +166,18 @@ def problem(status, title):
         (http(403), WriteOutcome.REFUSED, KeyReadOnlyError),
         (http(500), WriteOutcome.UNKNOWN, RejectedError),
         (http(503, "<html>busy</html>"), WriteOutcome.UNKNOWN, NotReplicatedError),
-        (http(404), WriteOutcome.UNKNOWN, NotConfmanError),
-        (b"no http\r\n\r\n", WriteOutcome.UNKNOWN, NotConfmanError),
+        (http(404), WriteOutcome.UNKNOWN, UnknownSystemError),
+        (b"no http\r\n\r\n", WriteOutcome.UNKNOWN, UnknownSystemError),
         (b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{", WriteOutcome.UNKNOWN, UnreachableError),
         (http(307, "", "Location: http://127.0.0.1:1/x"), WriteOutcome.UNKNOWN, RedirectedAwayError),
         (http(308, "", "Location: nonsense://x"), WriteOutcome.UNKNOWN, RedirectedAwayError),
         (http(307), WriteOutcome.UNKNOWN, RedirectedAwayError),
     ],
 )
-async def test_each_odd_answer_has_its_fate_and_its_sentence(answer, outcome, error):
+async def test_each_unusual_response_has_its_outcome_and_message(answer, outcome, error):
     # only the answer that never ends is given up
     limit_s = 0.3 if error is UnreachableError else DEADLINE_S
-    async with answering(answer) as server, ConfmanClient(ADMIN, nodes=(server.url,), timeout_s=limit_s) as client:
+    async with answering(answer) as server, ClusterClient(ADMIN, nodes=(server.url,), timeout_s=limit_s) as client:
         assert (await client.attempt_put(server.url, "n", "k", "v", limit_s)).outcome is outcome
         with pytest.raises(error) as caught:
             await client.put_entry(server.url, "n", "k", "v")
@@ -189,9 +189,9 @@ async def test_each_odd_answer_has_its_fate_and_its_sentence(answer, outcome, er
 
 async def test_foreign_answers_are_quoted_as_plain_text():
     page = "<title>\x1b[2J[red]Grafana\u202e</title>" + "x" * 10_000
-    async with answering(http(200, page)) as server, ConfmanClient(ADMIN) as client:
+    async with answering(http(200, page)) as server, ClusterClient(ADMIN) as client:
         for ask in (client.list_namespaces(server.url), client.count_entries(server.url)):
-            with pytest.raises(NotConfmanError) as caught:
+            with pytest.raises(UnknownSystemError) as caught:
                 await ask
             text = str(caught.value)
             assert server.url in text
@@ -203,13 +203,13 @@ async def test_foreign_answers_are_quoted_as_plain_text():
 
 @pytest.mark.parametrize("body", ["{}", "[3]", '[{"path": 3}]', '[{"key": "k"}]', "[{}]", "", "nul", '["a"]', "null"])
 async def test_json_of_another_shape_is_not_confman(body):
-    async with answering(http(200, body)) as server, ConfmanClient(ADMIN) as client:
+    async with answering(http(200, body)) as server, ClusterClient(ADMIN) as client:
         for ask in (
             client.list_namespaces(server.url),
             client.list_entries(server.url, "n"),
             client.get_entry(server.url, "n", "k"),
         ):
-            with pytest.raises(NotConfmanError):
+            with pytest.raises(UnknownSystemError):
                 await ask
 
 
@@ -218,7 +218,7 @@ def test_a_silent_node_is_unreachable_and_its_write_unknown():
 
 
 async def one_silent():
-    async with answering(lambda _: None) as server, ConfmanClient(ADMIN, timeout_s=0.1) as client:
+    async with answering(lambda _: None) as server, ClusterClient(ADMIN, timeout_s=0.1) as client:
         assert (await client.attempt_put(server.url, "n", "k", "v", 0.1)).outcome is WriteOutcome.UNKNOWN
         with pytest.raises(UnreachableError) as caught:
             await client.put_entry(server.url, "n", "k", "v")
@@ -231,7 +231,7 @@ async def one_silent():
 async def test_the_key_goes_to_no_node_that_is_not_configured():
     async with answering(http(200, "{}")) as elsewhere:
         there = f"Location: {elsewhere.url}/api/v1/namespaces/n/config/k"
-        async with answering(http(307, "", there)) as server, ConfmanClient(ADMIN, nodes=(server.url,)) as client:
+        async with answering(http(307, "", there)) as server, ClusterClient(ADMIN, nodes=(server.url,)) as client:
             with pytest.raises(
                 RedirectedAwayError, match=f"redirected away: .* 307 to {elsewhere.url}, and that is not one of"
             ):
@@ -249,9 +249,9 @@ async def test_one_redirect_is_followed_with_method_body_and_key_and_the_path_as
         raw = f'Location: {inside or leader.url}/api/v1/namespaces/n/config/a b"'
         async with (
             answering(http(307, "", raw)) as follower,
-            ConfmanClient(ADMIN, nodes=(leader.url, follower.url)) as client,
+            ClusterClient(ADMIN, nodes=(leader.url, follower.url)) as client,
         ):
-            client.know_others({inside: leader.url} if inside else {})
+            client.set_aliases({inside: leader.url} if inside else {})
             await client.put_entry(follower.url, "n", 'a b"', "v")
             (first,), (second,) = follower.requests, leader.requests
             assert first.split(b"\r\n")[0] == second.split(b"\r\n")[0]
@@ -268,13 +268,13 @@ async def test_redirects_do_not_loop():
 
     async with answering(lambda _: to(1)) as one, answering(lambda _: to(0)) as two:
         servers += [one, two]
-        async with ConfmanClient(ADMIN, nodes=(one.url, two.url)) as client:
+        async with ClusterClient(ADMIN, nodes=(one.url, two.url)) as client:
             with pytest.raises(RedirectedAgainError, match="redirected again"):
                 await client.put_entry(one.url, "n", "k", "v")
             assert (len(one.requests), len(two.requests)) == (1, 1)
     async with answering(lambda _: http(307, "", f"Location: {itself[0].url}/x")) as server:
         itself = [server]
-        async with ConfmanClient(ADMIN, nodes=(server.url,)) as client:
+        async with ClusterClient(ADMIN, nodes=(server.url,)) as client:
             with pytest.raises(RedirectedAgainError, match="redirected again"):
                 await client.put_entry(server.url, "n", "k", "v")
             assert len(server.requests) == 1

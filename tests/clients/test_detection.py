@@ -30,18 +30,18 @@ async def test_one_answer_is_enough():
     assert (found.system, found.version) == (ETCD, "3.5.16")
 
 
-async def test_a_node_that_wants_a_user_first_is_known_all_the_same():
+async def test_a_node_that_requires_a_login_is_still_detected():
     async with answering(http(401, '{"code":16,"message":"etcdserver: invalid auth token"}')) as node:
         found = await find_system((node.url,), TLS, (ETCD,))
     assert found is not None
     assert found.version == ""
 
 
-async def test_silence_is_no_answer():
+async def test_silent_nodes_detect_no_system():
     assert await find_system((f"http://127.0.0.1:{free_port()}",), TLS) is None
 
 
-async def test_something_else_is_told_with_what_was_asked_and_what_came():
+async def test_an_unknown_server_is_reported_with_requests_and_responses():
     async with answering(http(404, "<html>nginx</html>")) as node:
         with pytest.raises(ClusterError) as of_both:
             await find_system((node.url,), TLS, (CONFMAN, ETCD))

@@ -12,13 +12,13 @@ import pytest
 
 from confman_tui.clients import bounds
 from confman_tui.clients.api import (
-    NotConfmanError,
     OversizedError,
     RedirectedAgainError,
     RedirectedAwayError,
+    UnknownSystemError,
     UnreachableError,
 )
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.cluster.states import PollKind
 from confman_tui.cluster.view import ViewMachine
@@ -35,7 +35,7 @@ from tests.support.waiting import DEADLINE_S
 SPARE = 24 << 20
 """What the two sockets' buffers hold of what nobody reads: loopback's grow."""
 
-Ask = Callable[[ConfmanClient, str], Awaitable[Any]]
+Ask = Callable[[ClusterClient, str], Awaitable[Any]]
 
 
 async def each(client, node):
@@ -62,7 +62,7 @@ ASKS = SINGLE | LISTS
 
 @pytest.mark.parametrize("ask", SINGLE.values(), ids=SINGLE)
 async def test_a_body_without_an_end_is_left_unread(ask):
-    async with hostile(flood(b"{")) as node, ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=DEADLINE_S) as client:
+    async with hostile(flood(b"{")) as node, ClusterClient(ADMIN, nodes=(node.url,), timeout_s=DEADLINE_S) as client:
         with pytest.raises(OversizedError, match=r"answers with more than 6\d(\.\d+)? KB"):
             await ask(client, node.url)
         await node.server.all_closed()
@@ -76,7 +76,7 @@ async def test_a_list_without_an_end_is_given_up(ask, monkeypatch):
     item = json.dumps({"ns": "n", "path": "n", "key": "k", "value": "x" * 60_000}).encode()
     async with (
         hostile(flood(b"[" + item, b"," + item)) as node,
-        ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=DEADLINE_S) as client,
+        ClusterClient(ADMIN, nodes=(node.url,), timeout_s=DEADLINE_S) as client,
     ):
         with pytest.raises(OversizedError, match="answers with more than 4 MB"):
             await ask(client, node.url)
@@ -84,11 +84,11 @@ async def test_a_list_without_an_end_is_given_up(ask, monkeypatch):
         assert node.sent < (4 << 20) + SPARE
 
 
-async def test_a_list_that_is_kept_is_bounded_by_its_items_too(monkeypatch):
-    monkeypatch.setattr(bounds, "KEPT_ITEMS", 1000)
+async def test_a_buffered_list_has_an_item_limit(monkeypatch):
+    monkeypatch.setattr(bounds, "MAX_BUFFERED_ITEMS", 1000)
     async with (
         hostile(flood(b'[{"path":""}', b',{"path":""}' * 1000)) as node,
-        ConfmanClient(ADMIN, timeout_s=DEADLINE_S) as client,
+        ClusterClient(ADMIN, timeout_s=DEADLINE_S) as client,
     ):
         with pytest.raises(OversizedError, match="more than 1,000 items"):
             await client.list_namespaces(node.url)
@@ -98,9 +98,9 @@ async def test_a_list_that_is_kept_is_bounded_by_its_items_too(monkeypatch):
 async def test_an_item_without_an_end_is_given_up(begin):
     async with (
         hostile(flood(begin, b"1" * BLOCK)) as node,
-        ConfmanClient(ADMIN, timeout_s=DEADLINE_S) as client,
+        ClusterClient(ADMIN, timeout_s=DEADLINE_S) as client,
     ):
-        with pytest.raises(NotConfmanError):
+        with pytest.raises(UnknownSystemError):
             await each(client, node.url)
         await node.server.all_closed()
         assert node.sent < 2 * ITEM_CHARACTERS + SPARE
@@ -108,15 +108,15 @@ async def test_an_item_without_an_end_is_given_up(begin):
 
 async def test_the_first_entries_are_all_that_is_read_of_a_list():
     item = json.dumps({"key": "k", "value": "v"}).encode()
-    async with hostile(flood(b"[" + item, b"," + item)) as node, ConfmanClient(ADMIN, timeout_s=DEADLINE_S) as client:
+    async with hostile(flood(b"[" + item, b"," + item)) as node, ClusterClient(ADMIN, timeout_s=DEADLINE_S) as client:
         assert len(await client.list_entries(node.url, "n", first=3)) == 3
 
 
 async def test_a_namespace_that_grows_without_an_end_is_not_kept(monkeypatch):
-    monkeypatch.setattr(bounds, "LIST_BYTES", 4 << 20)
+    monkeypatch.setattr(bounds, "MAX_STREAMED_LIST_BYTES", 4 << 20)
     item = json.dumps({"key": "k", "value": "x" * 60_000}).encode()
 
-    async with hostile(flood(b"[" + item, b"," + item)) as node, ConfmanClient(ADMIN, timeout_s=DEADLINE_S) as client:
+    async with hostile(flood(b"[" + item, b"," + item)) as node, ClusterClient(ADMIN, timeout_s=DEADLINE_S) as client:
         with pytest.raises(ClusterError, match="more than 4 MB"):
             await reset_to_seeded(
                 client, lambda: node.url, ("bench-small-000",), (), 1024, lambda done, total: None, asyncio.Event()
@@ -127,20 +127,20 @@ async def test_a_namespace_that_grows_without_an_end_is_not_kept(monkeypatch):
 @pytest.mark.parametrize("ask", ASKS.values(), ids=ASKS)
 async def test_compressed_answers_are_refused(ask):
     """One MB of gzip stands for a thousand: 0.85 GB were held for a while."""
-    async with hostile(bomb()) as node, ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=DEADLINE_S) as client:
-        with pytest.raises(NotConfmanError, match=r"compressed response \(gzip\)"):
+    async with hostile(bomb()) as node, ClusterClient(ADMIN, nodes=(node.url,), timeout_s=DEADLINE_S) as client:
+        with pytest.raises(UnknownSystemError, match=r"compressed response \(gzip\)"):
             await ask(client, node.url)
 
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("ask", ASKS.values(), ids=ASKS)
-def test_an_answer_has_an_end_in_time_however_regularly_its_bytes_come(ask):
+def test_a_trickling_response_times_out(ask):
     async def asked():
         item = b'{"ns":"n","path":"n","key":"k","value":"v"}'
         loop = asyncio.get_running_loop()
         async with (
             hostile(drip(b"[" + item, b" ")) as node,
-            ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=2.0) as client,
+            ClusterClient(ADMIN, nodes=(node.url,), timeout_s=2.0) as client,
         ):
             began = loop.time()
             with pytest.raises(UnreachableError, match="timed out") as caught:
@@ -152,21 +152,21 @@ def test_an_answer_has_an_end_in_time_however_regularly_its_bytes_come(ask):
 
 
 @pytest.mark.heavy
-async def test_single_bytes_as_fast_as_they_are_taken_end_in_time():
-    async with hostile(flood(b"[", b" ")) as node, ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=0.2) as client:
+async def test_a_fast_stream_of_single_bytes_times_out():
+    async with hostile(flood(b"[", b" ")) as node, ClusterClient(ADMIN, nodes=(node.url,), timeout_s=0.2) as client:
         with pytest.raises(UnreachableError, match="timed out"):
             await client.count_entries(node.url)
 
 
-def test_a_leader_that_drips_is_given_up_within_the_patience():
+def test_a_trickling_leader_is_abandoned_within_the_stall_timeout():
     """As seeding, cleaning and putting back do it."""
 
     async def asked():
         loop = asyncio.get_running_loop()
-        async with hostile(drip()) as node, ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=2.0) as client:
+        async with hostile(drip()) as node, ClusterClient(ADMIN, nodes=(node.url,), timeout_s=2.0) as client:
             began = loop.time()
             with pytest.raises(ClusterError, match="the cluster accepted no request for"):
-                await LeaderRequests(lambda: node.url, patience_s=5.0).do(
+                await LeaderRequests(lambda: node.url, stall_timeout_s=5.0).run_on_leader(
                     lambda leader: client.put_entry(leader, "n", "k", "v")
                 )
             assert loop.time() - began < 12.0
@@ -176,7 +176,7 @@ def test_a_leader_that_drips_is_given_up_within_the_patience():
 
 async def test_headers_without_an_end_are_given_up():
     raw = b"HTTP/1.1 200 OK\r\nX: " + b"x" * (1 << 20)
-    async with hostile(Reply(raw=raw)) as node, ConfmanClient(ADMIN, timeout_s=DEADLINE_S) as client:
+    async with hostile(Reply(raw=raw)) as node, ClusterClient(ADMIN, timeout_s=DEADLINE_S) as client:
         with pytest.raises(ClusterError):
             await client.list_namespaces(node.url)
         (poll,) = await poll_once((node.url,), deadline_s=DEADLINE_S)
@@ -202,7 +202,7 @@ async def test_a_poll_of_such_a_node_reports_the_reason(reply, words):
         assert words in poll.detail
         assert node.keys_received == 0
         await node.server.all_closed()
-        assert node.sent < bounds.HEALTH_BYTES + SPARE
+        assert node.sent < bounds.MAX_HEALTH_BYTES + SPARE
 
 
 # Redirects
@@ -220,7 +220,7 @@ async def test_one_redirect_to_a_configured_node_is_followed(ask, status):
         away = Reply(status, {"Location": f"{leader.url}/wherever it is"})
         async with hostile(away) as follower:
             nodes = (follower.url, leader.url)
-            async with ConfmanClient(ADMIN, nodes=nodes, timeout_s=DEADLINE_S) as client:
+            async with ClusterClient(ADMIN, nodes=nodes, timeout_s=DEADLINE_S) as client:
                 await ask(client, follower.url)
         (first,), (second,) = follower.received, leader.received
         assert first.replace(follower.url[7:].encode(), b"") == second.replace(leader.url[7:].encode(), b"")
@@ -235,7 +235,7 @@ async def test_no_key_leaves_the_configured_nodes(ask, status):
         replies = [Reply(status, {"Location": f"{place}/x"}) for place in places]
         async with (
             hostile(lambda _: replies.pop()) as node,
-            ConfmanClient(ADMIN, nodes=(node.url,), timeout_s=DEADLINE_S) as client,
+            ClusterClient(ADMIN, nodes=(node.url,), timeout_s=DEADLINE_S) as client,
         ):
             for _ in places:
                 with pytest.raises(RedirectedAwayError, match="redirected away") as caught:
@@ -250,7 +250,7 @@ async def test_a_redirect_of_a_write_that_would_become_a_read_is_no_write():
     async with hostile(Reply(body=b"{}")) as other:
         async with (
             hostile(Reply(302, {"Location": f"{other.url}/x"})) as node,
-            ConfmanClient(ADMIN, nodes=(node.url, other.url), timeout_s=DEADLINE_S) as client,
+            ClusterClient(ADMIN, nodes=(node.url, other.url), timeout_s=DEADLINE_S) as client,
         ):
             attempt = await client.attempt_put(node.url, "n", "k", "v", DEADLINE_S)
         assert attempt.outcome is not WriteOutcome.ACKNOWLEDGED
@@ -263,7 +263,7 @@ async def test_a_second_redirect_is_a_failure_of_its_own():
     async with hostile(lambda _: Reply(307, {"Location": urls[0]})) as one:
         async with hostile(Reply(307, {"Location": one.url})) as two:
             urls.append(two.url)
-            async with ConfmanClient(ADMIN, nodes=(one.url, two.url), timeout_s=DEADLINE_S) as client:
+            async with ClusterClient(ADMIN, nodes=(one.url, two.url), timeout_s=DEADLINE_S) as client:
                 for ask in ASKS.values():
                     with pytest.raises(RedirectedAgainError, match="redirected again"):
                         await ask(client, two.url)
@@ -281,13 +281,13 @@ async def test_a_leader_outside_the_nodes_gets_no_request():
             machine.apply(poll)
             view = machine.view(poll.answered)
             assert view.leader is None
-            assert view.stranger == foreign.url
+            assert view.unconfigured_leader == foreign.url
         assert foreign.server.connections == 0
 
 
 async def test_an_entry_counts_only_under_the_name_that_was_asked_for():
     body = b'{"namespace":"n","key":"other","value":"v"}'
-    async with hostile(Reply(body=body, length=len(body))) as node, ConfmanClient(ADMIN) as client:
-        with pytest.raises(NotConfmanError, match="not Confman's"):
+    async with hostile(Reply(body=body, length=len(body))) as node, ClusterClient(ADMIN) as client:
+        with pytest.raises(UnknownSystemError, match="not Confman's"):
             await client.get_entry(node.url, "n", "k")
         assert (await client.get_entry(node.url, "n", "other")) is not None

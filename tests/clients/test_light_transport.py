@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 import httpx
 import pytest
 
-from confman_tui.clients.light_transport import FRAME_BYTES, MOST_BYTES, LightTransport
+from confman_tui.clients.light_transport import MAX_BODY_BYTES, MAX_FRAMING_BYTES, LightTransport
 from confman_tui.clients.tls import plain_context
 from tests.support.waiting import DEADLINE_S, until
 
@@ -125,9 +125,9 @@ async def test_a_broken_answer_is_an_error_of_httpx(answer, error, words):
     ],
     ids=["header", "headers", "interim answers", "chunk", "tiny chunks", "trailers", "trailer"],
 )
-async def test_what_is_not_body_is_bounded_too(begin, more):
+async def test_headers_and_chunk_framing_have_a_size_limit(begin, more):
     """Endless trailers took 580 MB within a poll's deadline, and held up the polls of the other nodes."""
-    server = Server(begin + more * (2 * FRAME_BYTES // len(more)))
+    server = Server(begin + more * (2 * MAX_FRAMING_BYTES // len(more)))
     async with asking(server) as (transport, request), asyncio.timeout(DEADLINE_S):
         with pytest.raises(httpx.RemoteProtocolError, match="endless headers or chunks"):
             await transport.handle_async_request(request)
@@ -188,9 +188,9 @@ async def test_an_ipv6_address_is_asked_under_its_name():
 
 
 async def test_a_body_is_read_little_further_than_its_bound():
-    endless = OK + b"Content-Length: 99999999\r\n\r\n" + b"x" * (3 * MOST_BYTES)
+    endless = OK + b"Content-Length: 99999999\r\n\r\n" + b"x" * (3 * MAX_BODY_BYTES)
     async with asking(Server(endless)) as (transport, request):
-        assert MOST_BYTES < len(await body_of(transport, request)) < 2 * MOST_BYTES
+        assert MAX_BODY_BYTES < len(await body_of(transport, request)) < 2 * MAX_BODY_BYTES
 
 
 async def test_no_header_can_add_another():

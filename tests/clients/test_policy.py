@@ -6,8 +6,8 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.clients.api import KeyReadOnlyError, KeyRefusedError
-from confman_tui.clients.client import ConfmanClient
-from confman_tui.clients.policy import LOGIN_INTERVAL_S, Call, Credentials, Login, Step
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.policy import LOGIN_INTERVAL_S, Credentials, Login, NextAction, RequestPolicy
 from confman_tui.systems.interface import Access, Account, Meaning
 from tests.support.hostile_servers import HostileServer, http
 
@@ -28,8 +28,8 @@ def logins_in_ten_minutes(response, login_response):
     at, logins = 0.0, []
     credentials = Credentials(ACCESS, "", lambda: at)
     while at < 600:
-        call = Call("a", credentials, lambda location, node: None)
-        while call.step(credentials.headers, response[0], "", response[1]) is Step.LOG_IN:
+        call = RequestPolicy("a", credentials, lambda location, node: None)
+        while call.next_action(credentials.headers, response[0], "", response[1]) is NextAction.LOG_IN:
             result = credentials.plan_login(credentials.headers)
             if isinstance(result, Login):
                 at += result.delay_s
@@ -70,16 +70,18 @@ def test_requests_that_were_refused_together_share_one_login():
 @pytest.mark.parametrize(
     ("responses", "steps"),
     [
-        ([(307, "b"), (503, "")], [Step.FOLLOW, Step.FINISH]),
-        ([(308, "b"), (307, "a")], [Step.FOLLOW, Step.REDIRECTED_AGAIN]),
-        ([(307, "a")], [Step.REDIRECTED_AGAIN]),
-        ([(307, "elsewhere")], [Step.REDIRECTED_AWAY]),
-        ([(302, "b")], [Step.REDIRECTED_AWAY]),
+        ([(307, "b"), (503, "")], [NextAction.FOLLOW, NextAction.FINISH]),
+        ([(308, "b"), (307, "a")], [NextAction.FOLLOW, NextAction.REDIRECTED_AGAIN]),
+        ([(307, "a")], [NextAction.REDIRECTED_AGAIN]),
+        ([(307, "elsewhere")], [NextAction.REDIRECTED_AWAY]),
+        ([(302, "b")], [NextAction.REDIRECTED_AWAY]),
     ],
 )
 def test_one_redirect_to_a_configured_node_is_followed(responses, steps):
-    call = Call("a", Credentials(Access(), "key"), lambda location, node: location if location in "ab" else None)
-    assert [call.step({}, status, location, b"") for status, location in responses] == steps
+    call = RequestPolicy(
+        "a", Credentials(Access(), "key"), lambda location, node: location if location in "ab" else None
+    )
+    assert [call.next_action({}, status, location, b"") for status, location in responses] == steps
 
 
 @pytest.mark.parametrize(
@@ -90,10 +92,10 @@ async def test_neither_requests_nor_polls_log_in_over_and_over(response, login_r
     monkeypatch.setattr("confman_tui.clients.policy.FIRST_BACKOFF_S", 600)
     access = replace(ACCESS, account=replace(ACCESS.account, token="old.1"))
     with HostileServer(lambda asked: [http(*(login_response if "auth" in asked.path else response))]) as node:
-        async with ConfmanClient("", access=access) as client:
+        async with ClusterClient("", access=access) as client:
             headers = {}
             for _ in range(10):
                 with pytest.raises(raised):
                     await client.put_entry(node.url, "bench", "key", "value")
-                headers = await client.headers_instead_of(headers, node.url, Meaning.FORBIDDEN)
+                headers = await client.renew_headers(headers, node.url, Meaning.FORBIDDEN)
     assert [asked.headers.get("authorization") for asked in node.asked if "auth" in asked.path] == [None] * logins

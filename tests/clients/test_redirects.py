@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.clients.redirects import NO_LOCATION, cleaned, target_of
+from confman_tui.clients.redirects import NO_LOCATION, format_location, target_of
 
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://conf-3.example:80")
 ASKED = "http://127.0.0.1:6200/api/v1/namespaces/a/config/b"
@@ -112,7 +112,7 @@ def test_a_name_that_nodes_use_means_the_configured_node_alone():
     ],
 )
 def test_a_location_is_shown_without_what_must_not_be_shown(location, shown):
-    assert cleaned(location) == shown
+    assert format_location(location) == shown
 
 
 _AUTHORITIES = st.sampled_from(
@@ -148,7 +148,7 @@ def test_a_target_is_a_node_which_the_standard_library_reads_in_the_location_too
 
 @given(st.one_of(st.text(), _LOCATIONS))
 def test_the_shown_location_is_short_printable_ascii_without_query_and_user(location):
-    shown = cleaned(location)
+    shown = format_location(location)
     assert 0 < len(shown) <= 80
     assert shown.isascii()
     assert shown.isprintable()

@@ -8,7 +8,7 @@ import ssl
 import pytest
 
 from confman_tui.clients.api import UnreachableError
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.tls import MACHINE_CAS, TlsOptions, context_for, make_context, needs_tls
 from confman_tui.cluster.states import PollKind
 from confman_tui.core.errors import UsageError
@@ -66,7 +66,7 @@ async def polled(url, tls):
 async def test_a_good_certificate_is_taken(authority):
     async with TlsServer(authority.server_context()) as node:
         assert (await polled(node.url, authority.trusting)).kind is PollKind.ANSWER
-        async with ConfmanClient(ADMIN, nodes=(node.url,), tls=authority.trusting) as client:
+        async with ClusterClient(ADMIN, nodes=(node.url,), tls=authority.trusting) as client:
             assert (await client.attempt_put(node.url, "n", "k", "v", DEADLINE_S)).outcome is WriteOutcome.ACKNOWLEDGED
 
 
@@ -99,7 +99,7 @@ async def test_a_certificate_that_does_not_fit_gets_no_key(authority, host, expi
     async with TlsServer(authority.server_context(host, expired=expired)) as node:
         poll = await polled(node.url, tls)
         assert (poll.kind, poll.detail) == (PollKind.UNTRUSTED, words)
-        async with ConfmanClient(ADMIN, nodes=(node.url,), tls=tls, timeout_s=DEADLINE_S) as client:
+        async with ClusterClient(ADMIN, nodes=(node.url,), tls=tls, timeout_s=DEADLINE_S) as client:
             with pytest.raises(UnreachableError) as caught:
                 await client.list_namespaces(node.url)
             assert words in str(caught.value)
@@ -129,7 +129,7 @@ def test_only_https_nodes_make_the_program_read_certificates():
     assert context_for(("https://a:1",), MACHINE_CAS).cert_store_stats()["x509"] > 50
 
 
-def test_the_file_named_stands_alone(authority, monkeypatch):
+def test_a_ca_file_replaces_all_other_cas(authority, monkeypatch):
     assert make_context(TlsOptions(str(authority.file))).cert_store_stats()["x509"] == 1
     monkeypatch.setenv("SSL_CERT_FILE", str(authority.file))
     assert make_context(MACHINE_CAS).cert_store_stats()["x509"] == 1

@@ -4,7 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.caught_up import DOWN_FOR_GOOD_S, Behind, CatchUp, awaited, why_behind
+from confman_tui.cluster.caught_up import (
+    GIVE_UP_AFTER_DOWN_S,
+    CatchUpTracker,
+    LaggingNode,
+    nodes_to_wait_for,
+    why_behind,
+)
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 
@@ -42,31 +48,31 @@ FOLLOWS = view().node(C)
 )
 def test_a_node_has_caught_up_when_it_is_ready_and_in_its_leaders_term(node, why):
     assert why_behind(view(node), node) == why
-    assert [one.why for one in CatchUp().behind(view(node))] == ([why] if why else [])
+    assert [one.why for one in CatchUpTracker().behind(view(node))] == ([why] if why else [])
 
 
 def test_without_a_leader_no_node_has_caught_up():
-    assert [one.why for one in CatchUp().behind(view(leader=None))] == ["without a leader"] * 3
+    assert [one.why for one in CatchUpTracker().behind(view(leader=None))] == ["without a leader"] * 3
 
 
 def test_how_long_it_has_been_behind_counts_from_when_it_began():
-    catch_up = CatchUp()
+    catch_up = CatchUpTracker()
     unready = replace(FOLLOWS, state=NodeState.NOT_READY, ready=False, since=70.0)
     (one,) = catch_up.behind(view(unready))
-    assert one.words(100.0) == "not ready for 30 s"
+    assert one.describe(100.0) == "not ready for 30 s"
     (one,) = catch_up.behind(view(unready), {C: 90.0})
-    assert one.words(100.0) == "not ready for 10 s", "what it was before its resume does not count"
+    assert one.describe(100.0) == "not ready for 10 s", "what it was before its resume does not count"
     # A follower since long ago, in another term since this moment.
     other = replace(FOLLOWS, term=6)
     (one,) = catch_up.behind(view(other))
-    assert one.words(100.0) == "in another term than the leader for 0 s"
+    assert one.describe(100.0) == "in another term than the leader for 0 s"
     (one,) = catch_up.behind(view(other, at=104.0))
-    assert one.words(104.0) == "in another term than the leader for 4 s"
-    assert one.words(104.0, 80.0) == "in another term than the leader for 4 s, not caught up for 24 s"
+    assert one.describe(104.0) == "in another term than the leader for 4 s"
+    assert one.describe(104.0, 80.0) == "in another term than the leader for 4 s, not caught up for 24 s"
 
 
 def behind(node, held, *, answers=True):
-    return Behind(node, "not ready" if answers else "refused", 100.0 - held, answers)
+    return LaggingNode(node, "not ready" if answers else "refused", 100.0 - held, answers)
 
 
 @pytest.mark.parametrize(
@@ -78,7 +84,7 @@ def behind(node, held, *, answers=True):
         ([behind(C, 31.0)], [], []),
         ([behind(C, 1.0)], [C], []),
         ([behind(C, 1.0, answers=False)], [], [C]),
-        ([behind(C, DOWN_FOR_GOOD_S + 0.1, answers=False)], [], []),
+        ([behind(C, GIVE_UP_AFTER_DOWN_S + 0.1, answers=False)], [], []),
         ([behind(C, 1.0, answers=False)], [C], []),
         # Nobody leads: two of three can elect, one alone never will.
         ([behind(A, 60.0, answers=False), behind(B, 1.0), behind(C, 1.0)], [A], [B, C]),
@@ -87,13 +93,13 @@ def behind(node, held, *, answers=True):
     ],
 )
 def test_the_nodes_that_are_waited_for(some, hurt, names):
-    assert [one.node for one in awaited(some, Membership.assumed((A, B, C)), hurt, 100.0, 30.0)] == names
+    assert [one.node for one in nodes_to_wait_for(some, Membership.assumed((A, B, C)), hurt, 100.0, 30.0)] == names
 
 
 def test_a_node_that_was_down_before_the_run_is_not_waited_for():
     some = [behind(C, 3.0, answers=False)]
-    assert [one.node for one in awaited(some, Membership.assumed((A, B, C)), [], 100.0, 30.0, 96.0)] == [C]
-    assert awaited(some, Membership.assumed((A, B, C)), [], 100.0, 30.0, 98.0) == ()
-    assert [one.node for one in awaited([behind(C, 3.0)], Membership.assumed((A, B, C)), [], 100.0, 30.0, 98.0)] == [
-        C
-    ], "it answers"
+    assert [one.node for one in nodes_to_wait_for(some, Membership.assumed((A, B, C)), [], 100.0, 30.0, 96.0)] == [C]
+    assert nodes_to_wait_for(some, Membership.assumed((A, B, C)), [], 100.0, 30.0, 98.0) == ()
+    assert [
+        one.node for one in nodes_to_wait_for([behind(C, 3.0)], Membership.assumed((A, B, C)), [], 100.0, 30.0, 98.0)
+    ] == [C], "it answers"

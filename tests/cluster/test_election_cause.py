@@ -7,7 +7,14 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.election_cause import GONE_S, LOOK_BACK_S, TOO_LATE_S, Answers, Evidence, judge
+from confman_tui.cluster.election_cause import (
+    GONE_S,
+    LOOK_BACK_S,
+    TOO_LATE_S,
+    ElectionEvidence,
+    RecentResponses,
+    diagnose_cause,
+)
 from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind
 from confman_tui.cluster.states import Poll, PollKind
 from tests.support.replay import DATA, EPOCH, NODES, Replay, cluster, led_by, timeline, trial
@@ -175,13 +182,16 @@ def test_writes_between_two_crashes_and_after_the_restart_do_not_hide_a_lost_quo
         kinds = [PollKind.REFUSED if crashed <= at < 56 else PollKind.ANSWER for at in range(70)]
         polls += [Poll(node, at / 10, at / 10 + 0.002, kind) for at, kind in enumerate(kinds)]
     writes = [(A, 2.2, 2.21), (A, 5.2, 5.21)]
-    assert judge(Evidence(A, 3, 0.0, 4.0, 5.0, 5.1, 5.1, Answers(polls, writes))).cause is GONE
+    assert diagnose_cause(ElectionEvidence(A, 3, 0.0, 4.0, 5.0, 5.1, 5.1, RecentResponses(polls, writes))).cause is GONE
 
 
 @pytest.mark.parametrize(("stepped_down", "cause"), [(True, GONE), (False, SPURIOUS)])
 def test_a_leader_with_unlisted_followers_steps_down_only_without_a_quorum(stepped_down, cause):
-    answers = Answers([Poll(A, at / 10, at / 10 + 0.002, PollKind.ANSWER) for at in range(70)])
-    assert judge(Evidence(A, 3, 0.0, 4.0, 5.0, 5.1, 5.1, answers, stepped_down=stepped_down)).cause is cause
+    answers = RecentResponses([Poll(A, at / 10, at / 10 + 0.002, PollKind.ANSWER) for at in range(70)])
+    assert (
+        diagnose_cause(ElectionEvidence(A, 3, 0.0, 4.0, 5.0, 5.1, 5.1, answers, stepped_down=stepped_down)).cause
+        is cause
+    )
 
 
 @pytest.mark.parametrize(
@@ -221,7 +231,9 @@ polls = st.builds(
 @settings(max_examples=100, deadline=None)
 @given(st.lists(polls, max_size=60), st.floats(3, 7), st.floats(-2, 2), st.floats(0, 2))
 def test_no_election_is_called_spurious_whose_old_leader_may_have_been_silent(asked, stood, lost, led):
-    found = judge(Evidence(A, 3, 0.0, stood + lost, stood, stood + led, stood + led, Answers(asked)))
+    found = diagnose_cause(
+        ElectionEvidence(A, 3, 0.0, stood + lost, stood, stood + led, stood + led, RecentResponses(asked))
+    )
     assert found.evidence
     if found.cause is SPURIOUS:
         answers = [poll for poll in asked if poll.node == A and poll.kind is PollKind.ANSWER]

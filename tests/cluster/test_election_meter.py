@@ -33,7 +33,7 @@ def assert_without_writes(election, gap, apart):
 @pytest.mark.heavy
 @pytest.mark.parametrize(("kind", "number"), TRIALS)
 @pytest.mark.parametrize("poll_s", [0.02, 0.1])
-def test_each_recorded_trial_gives_its_own_figures(kind, number, poll_s):
+def test_each_recorded_trial_gives_its_own_timings(kind, number, poll_s):
     entry = RECORDED[kind]["trials"][number]
     measured = trial(entry, poll_s).run()
     assert len(measured) == 2
@@ -215,10 +215,10 @@ def test_an_isolated_leader_goes_on_claiming_until_a_higher_term():
 def test_agreement_is_not_earlier_than_the_claim_that_it_is_about():
     """A follower's answer that names the new leader may have been asked for before the one that shows the claim."""
     meter = ElectionMeter(FaultLog(ViewMachine(NODES).view(0.0)), WriteStream())
-    meter.fact(Fact(FactKind.LEADER_LOST, EPOCH + 1.0, A, 1, uncertainty_s=0.01))
-    meter.fact(Fact(FactKind.ELECTED, EPOCH + 2.008, B, 2, uncertainty_s=0.01))
-    meter.fact(Fact(FactKind.LEADER_SERVING, EPOCH + 2.008, B, 2, uncertainty_s=0.01))
-    meter.agreed(B, EPOCH + 2.0)
+    meter.on_fact(Fact(FactKind.LEADER_LOST, EPOCH + 1.0, A, 1, uncertainty_s=0.01))
+    meter.on_fact(Fact(FactKind.ELECTED, EPOCH + 2.008, B, 2, uncertainty_s=0.01))
+    meter.on_fact(Fact(FactKind.LEADER_SERVING, EPOCH + 2.008, B, 2, uncertainty_s=0.01))
+    meter.on_agreement(B, EPOCH + 2.0)
     election = meter.unfinished()
     assert election is not None
     assert election.claim_s is not None
@@ -373,10 +373,10 @@ def test_any_order_of_facts_and_faults_gives_consistent_elections(events, ordere
         if n % 3:
             stream.acknowledged(now + 0.01, now)
         stream.drain(now + 0.1)
-        measured += meter.fact(event) if isinstance(event, Fact) else ()
+        measured += meter.on_fact(event) if isinstance(event, Fact) else ()
         if isinstance(event, Fault):
             log.record(event)
-            meter.viewed(log.view)
+            meter.on_view(log.view)
         measured += meter.tick(now + 0.1)
     used = [one.fault for one in measured if one.fault is not None and one.recover90_s is None]
     assert len(used) == len(set(map(id, used)))

@@ -7,7 +7,7 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.health.assessment import assess
-from confman_tui.cluster.health.model import Evidence, MemberHealth, Role
+from confman_tui.cluster.health.model import MemberEvidence, MemberHealth, Role
 from confman_tui.faults.quorum import risk_of_losing
 from tests.support.health import URLS
 
@@ -34,7 +34,7 @@ def health_of(votes, signs, links):
             URLS[place],
             Role.FOLLOWER if place else Role.LEADER,
             votes[place],
-            evidence=Evidence(
+            evidence=MemberEvidence(
                 *signs[place],
                 agrees=True,
                 cut_from=peers(place, False),

@@ -11,7 +11,7 @@ from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
-from confman_tui.cluster.watched import Watched
+from confman_tui.cluster.watched import WatchSummary
 from confman_tui.results.tables.health_tables import health_headline
 from confman_tui.systems.etcd_health import LIMITS, vitals_of
 from confman_tui.systems.vitals import Vitals
@@ -95,12 +95,12 @@ def test_a_stuck_member_lags_and_one_that_was_polled_earlier_does_not(tracker):
 def test_the_record_adds_up_a_recurring_finding(tracker):
     record = HealthRecord()
     for at, members in enumerate(("Lff", "Lfx", "Lfx", "Lff", "Lfx", "Lff")):
-        record.take(tracker.assess(view_of(members, at)))
+        record.add(tracker.assess(view_of(members, at)))
     assert [(one.first_at, one.times, one.seconds, one.active) for one in record.seen] == [(1, 2, 3, False)]
 
 
 def test_counters_do_not_decrease_when_later_evidence_corrects_them():
-    watched = Watched()
+    watched = WatchSummary()
     endpoint = MetricsEndpoint(("127.0.0.1", 0), watched, lambda: 0, lambda: 103.0)
 
     def counters():
@@ -115,7 +115,7 @@ def test_counters_do_not_decrease_when_later_evidence_corrects_them():
         before = counters()
         watched.take(replace(view_of("xLf", 103.0), leader_since=102.5))
         watched.causes[50.0] = ElectionCause.SPURIOUS
-        assert watched.without_leader_s(103.0) == 1.5
+        assert watched.total_leaderless_s(103.0) == 1.5
         assert sum(before) == 1 + 2.0
         assert counters() == before
     finally:
@@ -123,8 +123,8 @@ def test_counters_do_not_decrease_when_later_evidence_corrects_them():
 
 
 def test_a_watch_through_a_follower_begins_without_a_leaderless_period():
-    watched, unconfirmed = Watched(), view_of("f??", 100.0)
+    watched, unconfirmed = WatchSummary(), view_of("f??", 100.0)
     unconfirmed = replace(unconfirmed, nodes=(replace(unconfirmed.nodes[0], names_leader="n2"),))
     watched.take(unconfirmed)
     watched.take(replace(unconfirmed, at=100.25, leader="n2", leader_since=100.25))
-    assert (watched.ever_led, watched.without_leader_s(101.0)) == (True, 0.0)
+    assert (watched.leader_ever_seen, watched.total_leaderless_s(101.0)) == (True, 0.0)

@@ -5,9 +5,9 @@ from itertools import count
 
 import pytest
 
-from confman_tui.cluster.caught_up import Behind, awaited
+from confman_tui.cluster.caught_up import LaggingNode, nodes_to_wait_for
 from confman_tui.cluster.discovery import discoverable
-from confman_tui.cluster.member_changes import changes, limitations
+from confman_tui.cluster.member_changes import limitations, membership_changes
 from confman_tui.cluster.membership import Member, Membership
 from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
@@ -56,8 +56,8 @@ def test_a_leader_needs_a_quorum_of_voters_and_learners_do_not_help(voters, quor
 def test_a_lagging_node_is_awaited_only_while_a_quorum_is_possible(voters, quorum):
     for up in range(1, voters + 1):
         down = [url(number) for number in range(up, voters)]
-        behind = [Behind(url(0), "not ready", 99, True), *(Behind(node, "down", 99, False) for node in down)]
-        assert bool(awaited(behind, membership(range(voters), [9]), down, 100, 30)) == (up >= quorum)
+        behind = [LaggingNode(url(0), "not ready", 99, True), *(LaggingNode(node, "down", 99, False) for node in down)]
+        assert bool(nodes_to_wait_for(behind, membership(range(voters), [9]), down, 100, 30)) == (up >= quorum)
 
 
 def test_one_cut_off_follower_does_not_depose_a_leader_with_unlisted_voters():
@@ -107,7 +107,7 @@ def test_each_step_of_a_replacement_is_one_change():
     machine = ViewMachine(before)
     for step in (listed([1, 2, 3], [4]), listed([1, 2, 3, 4]), listed([4, 3, 2, 1]), listed([2, 3, 4])):
         after = before.updated(step, {})
-        seen += [fact.detail for fact in changes(before, after, 0)]
+        seen += [fact.detail for fact in membership_changes(before, after, 0)]
         before = machine.membership = after
     assert seen == [
         "member n4 added as a learner; 3 voters, quorum 2",

@@ -13,7 +13,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from confman_tui.clients.detection import find_system
-from confman_tui.cluster.polling import Poller, _NodePoller, parse_answer
+from confman_tui.cluster.polling import Poller, _NodePoller, parse_response
 from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
 from confman_tui.core.clock import now
 from tests.support.odd_servers import OddServer, answering, free_port, http, serving
@@ -35,7 +35,7 @@ def body_with(**cluster):
 
 
 def parse(status, body):
-    return parse_answer(NODE, 1.0, 1.5, status, body)
+    return parse_response(NODE, 1.0, 1.5, status, body)
 
 
 @pytest.mark.parametrize("name", ["answers", "answers_no_quorum"])

@@ -59,7 +59,7 @@ def test_nothing_is_reported_for_a_fresh_cluster_until_a_leader_serves():
     ]
 
 
-def test_the_figures_of_a_node_are_those_of_its_last_poll(settled):
+def test_a_node_view_reflects_its_last_poll(settled):
     feed(settled, answer(B, 11.0, "follower", A, 3, took=0.25))
     view = settled.view(11.5).node(B)
     assert (view.latency_s, view.last_answer, view.term, view.names_leader) == (0.25, 11.0, 3, A)
@@ -81,7 +81,7 @@ def test_a_fact_says_when_it_was_asked_seen_and_how_sure_that_is(settled):
         assert fact.detail == "timed out"
         assert fact.uncertainty_s == pytest.approx(0.1)
         assert fact.seen == pytest.approx(10.49)
-    assert settled.last_good == 10.0
+    assert settled.last_led_at == 10.0
 
 
 @pytest.mark.parametrize(
@@ -380,7 +380,7 @@ def test_a_cluster_that_was_down_as_a_whole_may_start_again_at_a_lower_term(sett
     assert (view.leader, view.term) == (C, 1)
 
 
-def test_terms_that_begin_anew_are_not_compared_with_the_old_ones(settled):
+def test_terms_after_a_reset_are_not_compared_with_earlier_terms(settled):
     """A restore behind tunnels: connections are never refused, and the terms are those of the backup."""
     feed(settled, *(failure(node, 11.0, PollKind.RESET) for node in NODES))
     facts = feed(settled, *(answer(node, 12.0, "follower", None, 0) for node in NODES), *round_of(13.0, B, 1))
@@ -410,7 +410,7 @@ def test_a_leader_that_is_no_configured_node_is_reported_once(settled):
     )
     told = [fact for fact in facts if fact.kind is FactKind.LEADER_ELSEWHERE]
     assert [fact.detail for fact in told] == [elsewhere]
-    assert settled.view(0).stranger == elsewhere
+    assert settled.view(0).unconfigured_leader == elsewhere
     assert elsewhere in settled.view(0).why_no_leader
 
 
@@ -418,7 +418,7 @@ def test_a_node_with_the_port_of_a_leader_elsewhere_is_not_taken_for_it():
     machine = ViewMachine((A, B))
     elsewhere = "http://other-machine:6100"
     feed(machine, *(answer(node, 1.0 + step, "follower", elsewhere, 4) for step in range(9) for node in (A, B)))
-    assert machine.view(0).stranger == elsewhere
+    assert machine.view(0).unconfigured_leader == elsewhere
     assert states(machine) == [NodeState.FOLLOWER] * 2
 
 
@@ -428,7 +428,7 @@ def test_members_that_are_named_by_id_are_understood_from_their_own_answers():
     feed(machine, *(replace(poll, leader=ids[B], own_name=ids[poll.node]) for poll in round_of(1.0, B, 2)))
     assert states(machine) == [NodeState.FOLLOWER, NodeState.LEADER, NodeState.FOLLOWER]
     assert (machine.view(0).leader, machine.agreed_on) == (B, B)
-    assert machine.names.others == {name: node for node, name in ids.items()}
+    assert machine.names.aliases == {name: node for node, name in ids.items()}
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "localhost"])
@@ -441,7 +441,7 @@ def test_tunnels_whose_ports_are_crossed(host):
             roles = {node: "leader" if node == leader else "follower" for node in NODES}
             feed(machine, *(answer(node, since + step / 4, role, name, term) for node, role in roles.items()))
         assert (machine.view(0).leader, states(machine).count(NodeState.FOLLOWER)) == (leader, 2)
-        assert target_of(f"{name}/x", C, NODES, machine.names.others) == leader
+        assert target_of(f"{name}/x", C, NODES, machine.names.aliases) == leader
 
 
 def by_id(node, sent, leader, term):

@@ -8,12 +8,12 @@ from hypothesis import strategies as st
 
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView, Poll, PollKind
 from confman_tui.cluster.watch_mode import (
-    PROBE_ALERT_S,
+    FAST_PROBE_S,
     PROBE_IDLE_S,
-    WatchMode,
+    PollingMode,
     WatchPace,
     WatchUse,
-    agrees,
+    all_follow_leader,
     late_write_s,
 )
 
@@ -38,17 +38,17 @@ def poll(url, at, kind=PollKind.ANSWER, took=0.001):
 
 def calm_at(at):
     """One that became calm at that time, having seen the nodes well."""
-    mode = WatchMode(at)
+    mode = PollingMode(at)
     for url in NODES:
         mode.polled(poll(url, at), changed=True)
     assert mode.tick(at, well(), 0.0, 0.0)
-    assert not mode.alert
+    assert not mode.fast
     return mode
 
 
-def test_it_begins_alert_and_is_calm_once_the_nodes_were_seen_to_agree():
-    mode = WatchMode(100.0)
-    assert mode.alert
+def test_polling_starts_fast_and_slows_once_the_nodes_agree():
+    mode = PollingMode(100.0)
+    assert mode.fast
     unknown = replace(well(), leader=None, nodes=(NodeView(A), NodeView(B), NodeView(C)))
     mode.polled(poll(A, 100.0), changed=True)
     assert not mode.tick(100.0, with_node(unknown, node(A, NodeState.LEADER)), 0.0, 0.0)
@@ -56,14 +56,14 @@ def test_it_begins_alert_and_is_calm_once_the_nodes_were_seen_to_agree():
     assert mode.tick(100.1, well(), 0.0, 0.0)
 
 
-def test_a_start_in_trouble_is_calm_once_all_was_well_for_three_seconds():
-    mode = WatchMode(100.0)
+def test_after_a_troubled_start_fast_mode_ends_after_three_healthy_seconds():
+    mode = PollingMode(100.0)
     mode.polled(poll(A, 100.0, PollKind.REFUSED), changed=True)
     mode.polled(poll(A, 101.0), changed=True)
     assert not mode.tick(101.1, well(), 0.0, 0.0)
     assert not mode.tick(104.0, well(), 0.0, 0.0)
     assert mode.tick(104.2, well(), 0.0, 0.0)
-    assert not mode.alert
+    assert not mode.fast
 
 
 @pytest.mark.parametrize(
@@ -75,36 +75,36 @@ def test_a_start_in_trouble_is_calm_once_all_was_well_for_three_seconds():
         (poll(B, 200.0), True),
     ],
 )
-def test_each_first_sign_makes_it_alert(seen, changed):
+def test_each_sign_of_trouble_starts_fast_mode(seen, changed):
     mode = calm_at(199.0)
     assert mode.polled(seen, changed)
-    assert mode.alert
+    assert mode.fast
     assert mode.reason.startswith(B)
 
 
-def test_an_answer_as_ever_is_no_sign():
+def test_an_unchanged_response_does_not_start_fast_mode():
     mode = calm_at(199.0)
     for at in range(200, 300):
         assert not mode.polled(poll(B, float(at)), changed=False)
-    assert not mode.alert
+    assert not mode.fast
 
 
-def test_a_poll_without_an_answer_yet_is_a_sign_unless_the_node_was_away():
+def test_a_late_poll_starts_fast_mode_unless_the_node_was_already_down():
     mode = calm_at(199.0)
-    assert mode.waits_for(B, 200.0)
+    assert mode.on_late_poll(B, 200.0)
     mode = calm_at(199.0)
     away = with_node(well(), node(B, NodeState.SILENT))
     mode.polled(poll(B, 200.0, PollKind.TIMEOUT), changed=True)
     mode.tick(200.1, away, 0.0, 0.0)
     assert mode.tick(203.2, away, 0.0, 0.0), "a node that stays away is no news"
-    assert not mode.waits_for(B, 204.0)
+    assert not mode.on_late_poll(B, 204.0)
     assert not mode.polled(poll(B, 204.0, PollKind.TIMEOUT), changed=False)
     assert mode.polled(poll(B, 205.0), changed=True), "its return is"
 
 
 def test_writes_must_go_through_again_when_anybody_writes():
     mode = calm_at(199.0)
-    mode.sign(200.0, "a request failed")
+    mode.report_trouble(200.0, "a request failed")
     for at in (200.5, 204.0, 210.0):
         assert not mode.tick(at, well(), started=at - 0.01, acknowledged=199.9)
     assert not mode.tick(210.1, well(), started=210.05, acknowledged=200.5)
@@ -112,40 +112,40 @@ def test_writes_must_go_through_again_when_anybody_writes():
     assert mode.tick(213.2, well(), started=213.1, acknowledged=213.0)
 
 
-def test_a_new_sign_begins_the_three_seconds_anew():
+def test_new_trouble_restarts_the_three_healthy_seconds():
     mode = calm_at(199.0)
-    assert mode.sign(200.0, "first")
+    assert mode.report_trouble(200.0, "first")
     mode.tick(200.1, well(), 0.0, 0.0)
-    assert not mode.sign(202.0, "second")
+    assert not mode.report_trouble(202.0, "second")
     assert mode.reason == "first"
     assert not mode.tick(203.5, well(), 0.0, 0.0)
     assert mode.tick(206.6, well(), 0.0, 0.0)
 
 
 def test_nodes_agree_when_all_that_answer_follow_the_leader_in_its_term():
-    assert agrees(well())
-    assert agrees(with_node(well(), node(C, NodeState.REFUSED)))
-    assert not agrees(with_node(well(), node(C, NodeState.NOT_READY, None)))
-    assert not agrees(with_node(well(), node(C, names=B)))
-    assert not agrees(with_node(well(), node(C, term=2)))
-    assert not agrees(with_node(well(), node(C, NodeState.UNKNOWN)))
-    assert not agrees(replace(well(), leader=None))
+    assert all_follow_leader(well())
+    assert all_follow_leader(with_node(well(), node(C, NodeState.REFUSED)))
+    assert not all_follow_leader(with_node(well(), node(C, NodeState.NOT_READY, None)))
+    assert not all_follow_leader(with_node(well(), node(C, names=B)))
+    assert not all_follow_leader(with_node(well(), node(C, term=2)))
+    assert not all_follow_leader(with_node(well(), node(C, NodeState.UNKNOWN)))
+    assert not all_follow_leader(replace(well(), leader=None))
 
 
-def test_the_probe_is_quiet_in_calm_runs_and_asks_once_a_second_when_idle():
+def test_the_probe_is_off_in_healthy_runs_and_writes_once_a_second_when_idle():
     pace = WatchPace(0.25, 0.05, None)
-    assert pace.probes_every(alert=False, running=True) == 0.0
-    assert pace.probes_every(alert=False, running=False) == PROBE_IDLE_S
-    assert pace.probes_every(alert=True, running=True) == pace.probes_every(alert=True, running=False) == PROBE_ALERT_S
+    assert pace.probes_every(fast=False, running=True) == 0.0
+    assert pace.probes_every(fast=False, running=False) == PROBE_IDLE_S
+    assert pace.probes_every(fast=True, running=True) == pace.probes_every(fast=True, running=False) == FAST_PROBE_S
     for said in (0.0, 0.1):
         held = WatchPace(0.25, 0.05, said)
         assert {held.probes_every(alert, running) for alert in (True, False) for running in (True, False)} == {said}
 
 
 @given(st.floats(0.02, 10), st.floats(0.02, 10))
-def test_alert_is_never_slower_than_calm(calm, alert):
+def test_fast_mode_is_never_slower_than_normal_mode(calm, alert):
     pace = WatchPace(calm, alert)
-    assert pace.polls_every(alert=True) <= pace.polls_every(alert=False) == calm
+    assert pace.polls_every(fast=True) <= pace.polls_every(fast=False) == calm
 
 
 def test_a_write_is_late_by_the_last_seconds_p99():
@@ -158,4 +158,4 @@ def test_a_runs_share_is_the_difference_since_its_start():
     pace = WatchPace()
     added = WatchUse(pace, 70, 8, 4.5).since(WatchUse(pace, 50, 5, 1.5))
     assert added == WatchUse(pace, 20, 3, 3.0)
-    assert added.with_more(added) == WatchUse(pace, 40, 6, 6.0)
+    assert added.plus(added) == WatchUse(pace, 40, 6, 6.0)

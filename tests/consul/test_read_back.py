@@ -8,7 +8,7 @@ import httpx
 import pytest
 
 from confman_tui.checks.durability.replicas import ReplicaReader
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.systems.interface import Access
 from tests.support.consul import consul_cluster
 from tests.support.program import run
@@ -33,7 +33,7 @@ def test_every_follower_serves_its_part_of_the_read_back(consul, tmp_path):
 async def test_a_follower_is_read_without_its_leader_and_a_dead_one_is_named():
     with consul_cluster() as cluster:
         leader, (follower, dead) = cluster.leader(), cluster.followers()
-        async with ConfmanClient("", nodes=cluster.urls, access=Access("consul")) as client:
+        async with ClusterClient("", nodes=cluster.urls, access=Access("consul")) as client:
             await client.put_entry(leader.url, "space", "key", "value")
             dead.kill()
             reader = ReplicaReader(client)

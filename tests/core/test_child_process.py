@@ -14,7 +14,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.core.child_process.pipes import MessageCutter, MessagePipe, incoming, line_of, receive, send
+from confman_tui.core.child_process.pipes import MessageDecoder, MessagePipe, encode_message, incoming, receive, send
 from confman_tui.core.child_process.start import ChildProcess, start
 from tests.support.child_echo import Echo, Seen
 from tests.support.waiting import DEADLINE_S, until
@@ -66,7 +66,7 @@ def test_it_has_a_process_group_and_a_session_only_when_asked_for(own_session):
         assert own_session or os.getsid(child.pid) == os.getsid(0)
 
 
-def test_it_outlives_the_thread_that_asked_for_it():
+def test_a_child_outlives_the_thread_that_started_it():
     children: list[ChildProcess] = []
 
     def ask():
@@ -84,7 +84,7 @@ def test_it_outlives_the_thread_that_asked_for_it():
         child.end(0.0)
 
 
-def test_the_end_of_its_input_ends_it_and_one_that_does_not_mind_is_killed():
+def test_a_child_exits_on_closed_stdin_or_is_killed():
     with echo() as child:
         begun(child)
         child.end(10.0)
@@ -132,8 +132,8 @@ def test_one_that_ignores_the_end_of_its_input_still_ends_with_a_killed_program(
 
 @given(st.lists(st.text(max_size=9), max_size=5), st.integers(1, 9))
 def test_messages_are_whole_however_they_arrive(texts, size):
-    data = b"".join(line_of(Echo(text)) for text in texts)
-    cutter = MessageCutter(Echo)
+    data = b"".join(encode_message(Echo(text)) for text in texts)
+    cutter = MessageDecoder(Echo)
     got = [message for at in range(0, len(data), size) for message in cutter.feed(data[at : at + size])]
     assert got == [Echo(text) for text in texts]
 
@@ -141,7 +141,7 @@ def test_messages_are_whole_however_they_arrive(texts, size):
 @pytest.mark.parametrize("line", [b"", b"no message", b"\xff", b'{"type":"Seen"}', b'{"type":"Echo","text":5}'])
 def test_a_line_that_is_no_message_is_left_out_and_logged(line, caplog):
     with caplog.at_level(logging.ERROR):
-        assert list(MessageCutter(Echo).feed(line + b"\n" + line_of(Echo("next")))) == [Echo("next")]
+        assert list(MessageDecoder(Echo).feed(line + b"\n" + encode_message(Echo("next")))) == [Echo("next")]
     assert "left out" in caplog.text
 
 
@@ -220,7 +220,7 @@ async def test_a_failing_handler_still_gets_the_next_message():
     with pipe() as (source, sink):
         reading = MessagePipe(loop, source, None, Echo, take, lambda: None)
         reading.send(Echo("a pipe without a sink drops it"))
-        os.write(sink, line_of(Echo("a")) + line_of(Echo("b")))
+        os.write(sink, encode_message(Echo("a")) + encode_message(Echo("b")))
         await until(lambda: len(got) == 2)
         reading.close()
     assert [type(failure) for failure in failures] == [ZeroDivisionError]

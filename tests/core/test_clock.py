@@ -7,7 +7,7 @@ import pytest
 from confman_tui.core.clock import steady_clock
 
 
-def test_setting_the_wall_clock_does_not_move_it(monkeypatch):
+def test_the_clock_ignores_changes_of_the_wall_clock(monkeypatch):
     clock = steady_clock()
     assert clock() == pytest.approx(time.time(), abs=0.5)
     before = clock()

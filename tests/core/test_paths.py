@@ -38,12 +38,12 @@ def test_a_needed_folder_is_found_without_a_home(tmp_path, monkeypatch):
     (tmp_path / "file").touch()
     monkeypatch.setenv("HOME", str(tmp_path / "file"))
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
-    folder = paths.needed_folder(paths.state_dir())
+    folder = paths.writable_folder_or_fallback(paths.state_dir())
     assert folder == tmp_path / f"confman-tui-{os.getuid()}"
     assert folder.stat().st_mode & 0o777 == 0o700
     folder.chmod(0o777)  # another user might have put something there
     with pytest.raises(UsageError, match="HOME"):
-        paths.needed_folder(paths.state_dir())
+        paths.writable_folder_or_fallback(paths.state_dir())
 
 
 @pytest.mark.skipif(os.getuid() != 0, reason="only root can give a folder away")

@@ -12,12 +12,12 @@ import pytest
 
 from confman_tui.core import signs
 from confman_tui.core.errors import UsageError
-from confman_tui.core.streams import check_can_show
+from confman_tui.core.streams import check_terminal_supports_tui
 from confman_tui.results.thresholds.words import GLYPHS
-from confman_tui.tui.charts.palette import CAUSE_GLYPHS, FAULT_GLYPH, LANE_GLYPHS, MENDED_GLYPH, STATE_GLYPHS
+from confman_tui.tui.charts.palette import CAUSE_GLYPHS, FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
 from confman_tui.tui.charts.reads_lane import FRESH_GLYPH, REFUSED_GLYPH, STALE_GLYPH
 from confman_tui.tui.election_card import STEPS
-from confman_tui.tui.kept_runs.listing import Mood
+from confman_tui.tui.kept_runs.listing import RunMarker
 from tests.support.program import environment
 
 TABLES = """
@@ -52,9 +52,9 @@ def test_tables_and_bars_are_printed_in_any_encoding(encoding, tmp_path):
 
 GROUPS: dict[str, Iterable[str]] = {
     "states of a node": STATE_GLYPHS.values(),
-    "a node's lane": [*LANE_GLYPHS.values(), FAULT_GLYPH, MENDED_GLYPH],
+    "a node's lane": [*LANE_GLYPHS.values(), FAULT_GLYPH, FAULT_UNDONE_GLYPH],
     "causes of failures": CAUSE_GLYPHS.values(),
-    "ends of a run": Mood,
+    "ends of a run": RunMarker,
     "thresholds": GLYPHS.values(),
     "steps of an election": [glyph for _, glyph, _ in STEPS],
     "reads": [FRESH_GLYPH, STALE_GLYPH, REFUSED_GLYPH],
@@ -62,13 +62,13 @@ GROUPS: dict[str, Iterable[str]] = {
 
 
 @pytest.mark.parametrize("table", [signs.ASCII, signs.CONSOLE], ids=["ASCII", "console"])
-def test_signs_that_differ_are_replaced_by_signs_that_differ(table):
+def test_distinct_glyphs_get_distinct_substitutes(table):
     for name, glyphs in GROUPS.items():
         replaced = {glyph: str(glyph).translate(table) for glyph in glyphs}
         assert len(set(replaced.values())) == len(replaced), (name, replaced)
 
 
-def test_each_sign_of_the_program_has_a_likeness():
+def test_each_glyph_has_a_substitute():
     files = set(Path(signs.__file__).parents[1].rglob("*.py")) - {Path(signs.__file__)}
     texts = "".join(file.read_text(encoding="utf-8") for file in files)
     strange = {sign for sign in texts if not sign.isascii() and not unicodedata.category(sign).startswith("M")}
@@ -77,7 +77,7 @@ def test_each_sign_of_the_program_has_a_likeness():
     assert not set(shown) & set("★▂▃▅▆▇⠤⣿"), "a console's font lacks them"
 
 
-def test_a_terminal_that_can_not_show_a_screen():
+def test_a_terminal_that_cannot_show_the_tui_is_refused():
     with pytest.raises(UsageError, match="TERM is dumb: use --headless"):
-        check_can_show({"TERM": "dumb"})
-    check_can_show({"TERM": "xterm"})
+        check_terminal_supports_tui({"TERM": "dumb"})
+    check_terminal_supports_tui({"TERM": "xterm"})

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.demo.allocator import TRIM_AFTER_BYTES, TRIM_EVERY_S, HeapTrimmer
-from confman_tui.demo.raft import JOURNAL_BYTES
+from confman_tui.demo.allocator import MIN_TRIM_INTERVAL_S, TRIM_AFTER_BYTES, HeapTrimmer
+from confman_tui.demo.raft import COMPACT_AT_JOURNAL_BYTES
 from confman_tui.demo.supervisor import DemoCluster
 from tests.support.demo_client import ask, wait_agreed
 from tests.support.waiting import wait_for
@@ -23,12 +23,12 @@ def test_the_heap_is_trimmed_after_much_has_changed_and_not_too_often():
     trimmer.tick(0, now)
     assert trims == [100.0], "what shrinks counts as what grows"
     trimmer.tick(2 * TRIM_AFTER_BYTES, now)
-    now += TRIM_EVERY_S - 0.1
+    now += MIN_TRIM_INTERVAL_S - 0.1
     trimmer.tick(2 * TRIM_AFTER_BYTES, now)
     assert trims == [100.0]
     now += 0.2
     trimmer.tick(2 * TRIM_AFTER_BYTES, now)
-    trimmer.tick(2 * TRIM_AFTER_BYTES, now + TRIM_EVERY_S)
+    trimmer.tick(2 * TRIM_AFTER_BYTES, now + MIN_TRIM_INTERVAL_S)
     assert trims == [100.0, now], "late, and once"
 
 
@@ -47,12 +47,12 @@ def test_nodes_with_large_values_shorten_their_journals_and_give_memory_back():
         assert folder is not None
         assert ask(leader, "PUT", SPACE, {}).status == 200
         fresh = max(map(resident, cluster.pids.values()))
-        count = JOURNAL_BYTES // len(VALUE) + 10
+        count = COMPACT_AT_JOURNAL_BYTES // len(VALUE) + 10
         for number in range(count):
             assert ask(leader, "PUT", f"{SPACE}/config/k{number}", {"value": VALUE}, timeout_s=30).status == 200
         for node in folder.glob("node-*"):
             wait_for(
-                lambda node=node: (node / "journal").stat().st_size < JOURNAL_BYTES,  # type: ignore[misc]
+                lambda node=node: (node / "journal").stat().st_size < COMPACT_AT_JOURNAL_BYTES,  # type: ignore[misc]
                 f"a shorter journal of {node.name}",
             )
         assert min(map(resident, cluster.pids.values())) > fresh + count * len(VALUE)

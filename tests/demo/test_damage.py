@@ -20,11 +20,11 @@ from pysyncobj.config import SERIALIZER_STATE
 from confman_tui.demo import journal_file, log_entries, meta
 from confman_tui.demo.disk import DamagedError
 from confman_tui.demo.journal import NodeJournal
-from confman_tui.demo.journal_file import HEAD_BYTES, MAGIC, mark_of, record
+from confman_tui.demo.journal_file import HEAD_BYTES, MAGIC, encode_mark, encode_record
 from confman_tui.demo.meta import Meta
 from confman_tui.demo.snapshot import Snapshots
 from confman_tui.demo.snapshot_file import MAGIC as SNAPSHOT_MAGIC
-from confman_tui.demo.snapshot_file import Head, Writer
+from confman_tui.demo.snapshot_file import Head, SnapshotWriter
 from confman_tui.demo.storage import open_storage
 from confman_tui.demo.store import Store
 from tests.support.demo_snapshots import command, write_snapshot
@@ -75,7 +75,7 @@ def test_any_damaged_byte_of_a_journal_is_named(values, by, data):
 def record_ends(values):
     ends, at = [], HEAD_BYTES
     for entry in log_of(values):
-        at += len(record(entry))
+        at += len(encode_record(entry))
         ends.append(at)
     return ends
 
@@ -108,7 +108,7 @@ def test_a_partial_record_after_a_kill_is_cut_off(tail, message, caplog):
     with folder_with(entries) as folder:
         file = folder / "journal"
         whole = file.read_bytes()
-        rest = tail(record((command("v" * 30), 4, 1)))
+        rest = tail(encode_record((command("v" * 30), 4, 1)))
         file.write_bytes(whole + rest)
         with caplog.at_level(logging.WARNING):
             journal = NodeJournal(folder)
@@ -137,7 +137,7 @@ def test_damage_that_whole_records_follow_is_damage_whatever_the_mark_says():
         file = folder / "journal"
         whole = file.read_bytes()
         second, third, _ = record_ends([5, 6, 7])
-        old_mark = MAGIC + mark_of(second).to_bytes(8, "little")
+        old_mark = MAGIC + encode_mark(second).to_bytes(8, "little")
         file.write_bytes(old_mark + whole[HEAD_BYTES:])
         assert len(NodeJournal(folder)) == 4, "what is whole counts"
         for at in (second + 5, third - 1):  # in the head, in the command
@@ -183,8 +183,8 @@ class Canary:
 
 def journal_with(folder, content):
     """A journal with right checksums, as only somebody who knows its form makes it."""
-    data = record((content, 1, 0))
-    head = MAGIC + mark_of(HEAD_BYTES + len(data)).to_bytes(8, "little")
+    data = encode_record((content, 1, 0))
+    head = MAGIC + encode_mark(HEAD_BYTES + len(data)).to_bytes(8, "little")
     (folder / "journal").write_bytes(head + data)
 
 
@@ -209,7 +209,7 @@ def test_a_crafted_folder_runs_no_code(tmp_path, kind):
     with pytest.raises(DamagedError, match="not part of a snapshot"):
         open_storage(folder, Store(), fsync=False)
     with (folder / "snapshot").open("wb") as file:
-        Writer(file, Head((bytes([kind]) + crafted, 2, 1), (command("x"), 1, 1), [], 0))
+        SnapshotWriter(file, Head((bytes([kind]) + crafted, 2, 1), (command("x"), 1, 1), [], 0))
     with pytest.raises(DamagedError, match=r"entry 2 can't be used"):
         open_storage(folder, Store(), fsync=False)
     assert not canary.exists()
@@ -251,14 +251,14 @@ def test_every_command_comes_back_as_it_was(arguments):
     assert arguments[0] in Store._COMMANDS
 
 
-def test_half_a_character_becomes_a_question_mark_as_in_every_answer():
+def test_a_lone_surrogate_becomes_a_question_mark():
     value = "a\ud800b"
     stored = log_entries.loads(log_entries.dumps((0, ("put_entry", "n", "k", value, "t", "now", "me"))))[1][3]
     assert stored == value.encode("utf-8", "replace").decode() == "a?b"
 
 
 @pytest.mark.parametrize("name", ["journal", "meta.json", "snapshot"])
-def test_no_file_of_a_folder_leads_elsewhere(tmp_path, name):
+def test_symbolic_links_in_a_node_folder_are_not_followed(tmp_path, name):
     folder, precious = tmp_path / "node", tmp_path / "precious"
     folder.mkdir()
     precious.write_text("mine")
@@ -342,13 +342,13 @@ def test_a_damaged_snapshot_from_the_leader_does_not_replace_what_is_there(tmp_p
     for _ in range(2):
         assert not snapshots.setTransmissionData((flip(snapshot, 2000, 1), 0, False))
         assert not snapshots.setTransmissionData((b"", len(snapshot), True))
-        assert "at byte" in snapshots.refused
+        assert "at byte" in snapshots.rejection_reason
     assert store.entries() == filled(3).entries()
     assert len(caplog.messages) == 1, "logged once"
     assert "not ready" in caplog.messages[0]
     assert not snapshots.setTransmissionData((snapshot, 0, False))
     assert snapshots.setTransmissionData((b"", len(snapshot), True))
-    assert snapshots.refused == ""
+    assert snapshots.rejection_reason == ""
     assert snapshots.deserialize() == (None, LAST, PREVIOUS, ())
     assert store.entries() == filled().entries()
     assert snapshots.checkSerializing()[0] == SERIALIZER_STATE.NOT_SERIALIZING
@@ -397,7 +397,7 @@ def test_journal_and_snapshot_that_fit_are_taken(tmp_path):
         (1, None, lambda folder: (folder / "journal").write_bytes(journal_file.new_head()), "it has no entry"),
     ],
 )
-def test_a_gap_between_the_files_is_no_store(tmp_path, begins, snapshot_at, harm, message):
+def test_a_gap_between_journal_and_snapshot_is_damage(tmp_path, begins, snapshot_at, harm, message):
     node_folder(tmp_path, begins=begins, snapshot_at=snapshot_at)
     harm(tmp_path)
     with pytest.raises(DamagedError, match=message):

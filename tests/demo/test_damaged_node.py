@@ -73,8 +73,8 @@ def test_one_damaged_node_leaves_a_majority_and_comes_back_without_its_folder(tm
         cluster.restart(away)
         wait_for(lambda: not cluster.alive(away), "it refuses again")
         (again,) = wait_for(cluster.take_ended, "it says why again")
-        assert "journal is damaged" in again.sentence
-        assert (again.node, again.word) == (cluster.urls[1], "data damaged")
+        assert "journal is damaged" in again.explanation
+        assert (again.node, again.short_reason) == (cluster.urls[1], "data damaged")
         shutil.rmtree(damaged)
         cluster.restart(away)
         wait_agreed(cluster)
@@ -129,23 +129,23 @@ def test_a_node_that_died_by_itself_is_reported_and_revived():
             FaultLog(view_of(cluster.urls, cluster.urls)), cluster, means, ended=lambda: cluster.ended
         )
         with pytest.raises(FaultRefusedError, match="nothing to undo"):
-            injector.cause(FaultKind.RESTART, dead)
-        injector.cause(FaultKind.PAUSE, alive)
+            injector.inject(FaultKind.RESTART, dead)
+        injector.inject(FaultKind.PAUSE, alive)
         os.kill(cluster.pids[dead], signal.SIGKILL)
         (ended,) = wait_for(cluster.take_ended, "its end is seen")
-        sentence = ended.sentence
+        sentence = ended.explanation
         assert sentence.startswith(f"{dead} exited unexpectedly: killed by SIGKILL; bring it back")
         done, failed = injector.revive()
         assert failed == ()
         assert [(fault.kind, fault.node) for fault in done] == [(FaultKind.RESUME, alive), (FaultKind.RESTART, dead)]
         wait_agreed(cluster)
         assert len(cluster.pids) == 3
-        injector.cause(FaultKind.PAUSE, dead, keep_quorum=False)
+        injector.inject(FaultKind.PAUSE, dead, keep_quorum=False)
         cluster.kill(dead)
         assert cluster.take_ended() == (), "that was this program"
         done, failed = injector.revive()
         assert [fault.kind for fault in done] == [FaultKind.RESTART], "what was paused is gone"
-        assert injector.standing() == ()
+        assert injector.active_faults() == ()
 
 
 @pytest.mark.parametrize(

@@ -65,7 +65,7 @@ class Watch:
                 self.seen[url].append(now)
 
 
-def test_it_is_a_node_control(cluster):
+def test_the_demo_cluster_implements_node_control(cluster):
     control: NodeControl = cluster
     url = cluster.urls[0]
     text = control.describe(url)

@@ -20,13 +20,13 @@ from confman_tui.demo import body, dotnet
     ],
 )
 def test_times(ticks, written, stored):
-    assert dotnet.written_time(ticks) == written
-    assert dotnet.stored_time(ticks) == stored
+    assert dotnet.format_time(ticks) == written
+    assert dotnet.format_time_ms(ticks) == stored
 
 
 @given(st.integers(0, 2 * 10**16))
 def test_times_are_read_back(ticks):
-    text = dotnet.stored_time(ticks)
+    text = dotnet.format_time_ms(ticks)
     assert not re.search(r"\.\d*0\+", text)
     assert int(datetime.fromisoformat(text).timestamp() * 1000 + 0.5) == ticks // 10_000
 
@@ -62,12 +62,12 @@ def test_paths_are_unescaped_but_for_the_slash(raw, path):
     ],
 )
 def test_locations(path, query, location):
-    assert dotnet.location("http://h", path, query) == location
+    assert dotnet.redirect_location("http://h", path, query) == location
 
 
 @given(st.text(), st.text(alphabet=st.characters(max_codepoint=0x7F)))
 def test_a_location_is_always_a_legal_header(path, query):
-    location = dotnet.location("http://h", "/" + path, query.replace("\n", "").replace("\r", ""))
+    location = dotnet.redirect_location("http://h", "/" + path, query.replace("\n", "").replace("\r", ""))
     if location is not None:
         assert location.isascii()
         assert "\r" not in location

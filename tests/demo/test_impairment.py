@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 
-from confman_tui.demo.impairment import MOST_LATE, Impairment
+from confman_tui.demo.impairment import MAX_DELAYED_MESSAGES, Impairment
 from confman_tui.demo.log_matching import Message
 from confman_tui.demo.node_contract import Impair
 from tests.support.waiting import DEADLINE_S
@@ -54,7 +54,7 @@ async def _late():
     assert [message["number"] for _, message in sent] == [3, 4]
 
     links.add(Impair(delay_s=10.0))
-    for _ in range(MOST_LATE):
+    for _ in range(MAX_DELAYED_MESSAGES):
         links.send(take, PING)
     assert links.full
     links.close()

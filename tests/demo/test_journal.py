@@ -12,7 +12,7 @@ from pysyncobj.config import SERIALIZER_STATE
 
 from confman_tui.demo.disk import DamagedError
 from confman_tui.demo.journal import NodeJournal, RaftEntry
-from confman_tui.demo.journal_file import record
+from confman_tui.demo.journal_file import encode_record
 from confman_tui.demo.snapshot import SLICE_CHARACTERS, SLICE_ROWS, LastEntries, Snapshots, slices
 from confman_tui.demo.storage import align_journal
 from confman_tui.demo.store import Store
@@ -78,7 +78,7 @@ class JournalMachine(RuleBasedStateMachine):
     @rule(data=st.data())
     def kill_while_an_entry_is_written(self, data):
         """Only a beginning of the next record got into the file."""
-        whole = record((data.draw(commands), self.next, 1))
+        whole = encode_record((data.draw(commands), self.next, 1))
         part = data.draw(st.integers(0, len(whole) - 1))
         with (self.folder / "journal").open("ab") as file:
             file.write(whole[:part])
@@ -91,7 +91,7 @@ class JournalMachine(RuleBasedStateMachine):
         assert self.journal[:] == self.entries
         assert len(self.journal) == len(self.entries)
         assert self.journal.size == (self.folder / "journal").stat().st_size
-        assert self.journal.largest >= max((len(command) for command, _, _ in self.entries), default=0)
+        assert self.journal.largest_command_bytes >= max((len(command) for command, _, _ in self.entries), default=0)
         assert self.journal.getCurrentTerm() == self.term
         assert self.journal.getVotedForNodeId() == self.vote
         last = self.entries[-1][1] if self.entries else 1
@@ -192,7 +192,7 @@ def test_a_store_knows_how_much_it_holds(commands):
     assert copy.characters == store.characters
 
 
-def test_a_slice_of_a_snapshot_is_no_larger_than_a_node_can_spare():
+def test_snapshot_slices_are_bounded():
     """200 values of 1 MB in one slice would silence a node until the others elect another leader."""
     store = Store()
     for number in range(12):

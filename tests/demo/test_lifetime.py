@@ -121,7 +121,7 @@ def test_nodes_are_in_sessions_of_their_own_and_carry_no_key():
 
 
 @pytest.mark.heavy
-def test_a_node_that_ends_by_itself_is_reported_with_its_last_words(tmp_path):
+def test_an_unexpected_exit_is_reported_with_the_last_log_line(tmp_path):
     cluster = DemoCluster(nodes=1, ports="auto", data_dir=tmp_path)
     with cluster:
         cluster.wait_ready(DEADLINE_S)
@@ -182,7 +182,7 @@ def test_without_etcd_one_sentence_says_how_to_get_it(tmp_path, monkeypatch):
 
 
 @pytest.mark.heavy
-def test_kept_data_comes_back_on_other_ports(tmp_path):
+def test_a_persistent_data_folder_works_on_other_ports(tmp_path):
     path = "/api/v1/namespaces/kept/config/k"
     folder = tmp_path / "a folder" / ("long-" * 20)  # longer than a socket's path may be
     with DemoCluster(ports="auto", election_timeout_ms=(200, 400), data_dir=folder) as cluster:
@@ -236,7 +236,7 @@ def test_sweep_spares_folders_in_use_and_of_living_programs(tmp_path, monkeypatc
     # In use although its process id is nobody's here: a program in another container.
     used = datafolder.DataFolder.temporary(1)
     elsewhere = used.path.rename(tmp_path / f"confman-demo-{gone.pid}-used")
-    datafolder.sweep()
+    datafolder.remove_abandoned_folders()
     assert sorted(path.name for path in tmp_path.iterdir()) == sorted([mine.path.name, stranger.name, elsewhere.name])
     mine.close()
     used.close()

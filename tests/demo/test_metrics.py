@@ -7,7 +7,7 @@ from pysyncobj.node import Node
 from confman_tui.clients.metrics.exposition import parse
 from confman_tui.demo import heartbeats
 from confman_tui.demo.heartbeats import HeartbeatRounds
-from confman_tui.demo.metrics import NodeMetrics
+from confman_tui.demo.metrics import RaftMetrics
 from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.systems import CONFMAN
 from confman_tui.systems import confman_metrics as names
@@ -28,21 +28,21 @@ def forms(text):
 
 
 def test_all_metrics_of_a_node_have_the_recorded_format():
-    metrics = NodeMetrics()
+    metrics = RaftMetrics()
     for role in (names.TO_CANDIDATE, names.TO_LEADER, names.TO_FOLLOWER):
-        metrics.became(role)
-    metrics.heartbeat_round(0.004)
-    metrics.response(names.APPEND, "b", 0.004)
-    metrics.response(names.PRE_VOTE, "c", 12.0)
-    metrics.flushed(0.03)
-    metrics.deleted(4096)
-    ours, real = forms(metrics.exposition("a", ADDRESSES)), dict[str, set[tuple[str, frozenset[str]]]]()
+        metrics.record_transition(role)
+    metrics.record_heartbeat_round(0.004)
+    metrics.record_response_time(names.APPEND, "b", 0.004)
+    metrics.record_response_time(names.PRE_VOTE, "c", 12.0)
+    metrics.record_fsync(0.03)
+    metrics.record_compaction(4096)
+    ours, real = forms(metrics.prometheus_text("a", ADDRESSES)), dict[str, set[tuple[str, frozenset[str]]]]()
     for recording in FOLDER.glob("*.txt"):
         real.update(forms(recording.read_text()))
     del ours["target_info gauge"]
     assert ours
     assert ours == {family: real[family] for family in ours}
-    read = parse(metrics.exposition("a", ADDRESSES).encode(), CONFMAN.metrics.series)
+    read = parse(metrics.prometheus_text("a", ADDRESSES).encode(), CONFMAN.metrics.series)
     assert (read.to_candidate, read.to_leader, read.to_follower, read.pre_votes) == (1, 1, 1, 1)
     assert (read.heartbeats.count, read.heartbeats.total_ms, read.heartbeats.buckets[5.0]) == (1, 4.0, 1)
     assert (read.flushes.total_ms, read.deleted_bytes) == (30.0, 4096)
@@ -51,20 +51,20 @@ def test_all_metrics_of_a_node_have_the_recorded_format():
 def test_a_round_lasts_until_a_majority_has_answered(monkeypatch):
     now = 0.0
     monkeypatch.setattr(heartbeats, "clock", lambda: now)
-    metrics, b, c = NodeMetrics(), Node("b"), Node("c")
+    metrics, b, c = RaftMetrics(), Node("b"), Node("c")
     rounds = HeartbeatRounds(metrics, 3)
-    first = rounds.sent(b, {}), rounds.sent(c, {})
+    first = rounds.stamp_outgoing(b, {}), rounds.stamp_outgoing(c, {})
     now = 0.010
-    second = rounds.sent(b, {}), rounds.sent(c, {})
+    second = rounds.stamp_outgoing(b, {}), rounds.stamp_outgoing(c, {})
     assert first[0] == first[1] != second[0]
     now = 0.012
-    rounds.answered(c, second[1])
+    rounds.record_response(c, second[1])
     now = 0.040
-    rounds.answered(b, first[0])
+    rounds.record_response(b, first[0])
     now = 0.100
-    rounds.answered(c, first[1])
-    rounds.answered(b, {})
-    totals = parse(metrics.exposition("a", ADDRESSES).encode(), CONFMAN.metrics.series)
+    rounds.record_response(c, first[1])
+    rounds.record_response(b, {})
+    totals = parse(metrics.prometheus_text("a", ADDRESSES).encode(), CONFMAN.metrics.series)
     assert (totals.heartbeats.count, totals.appends.count) == (2, 3)
     assert totals.heartbeats.total_ms == pytest.approx(2 + 40)
     assert totals.appends.total_ms == pytest.approx(2 + 40 + 100)

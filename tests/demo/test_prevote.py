@@ -6,7 +6,7 @@ import pytest
 from pysyncobj.node import Node
 
 from confman_tui.demo.links import Links
-from confman_tui.demo.prevote import ASK_AGAIN_S, PreVote
+from confman_tui.demo.prevote import RETRY_INTERVAL_S, PreVote
 from confman_tui.demo.pysyncobj_hacks import SyncObjInternals
 
 
@@ -32,12 +32,12 @@ def made(*peers):
     return PreVote(cast(SyncObjInternals, inside), cast(Links, links), (1.0, 3.0)), inside, links
 
 
-def test_it_stands_only_with_a_majority():
+def test_an_election_needs_a_majority_of_pre_votes():
     pre_vote, inside, links = made("b", "c", "d", "e")
     pre_vote.before_tick(9.9)
-    assert (pre_vote.standing, links.sent) == (False, [])
+    assert (pre_vote.in_progress, links.sent) == (False, [])
     pre_vote.before_tick(10.1)
-    assert pre_vote.standing
+    assert pre_vote.in_progress
     assert inside.election_deadline > 10.1, "PySyncObj must not stand yet"
     assert [name for name, _ in links.sent] == ["b", "c", "d", "e"]
     granted = {"type": "pre_vote_granted", "round": links.sent[0][1]["round"]}
@@ -50,36 +50,36 @@ def test_it_stands_only_with_a_majority():
     assert inside.election_deadline < 10.12, "now PySyncObj may stand"
 
 
-def test_it_asks_again_and_forgets_old_answers():
+def test_a_new_round_discards_old_responses():
     pre_vote, _, links = made("b", "c", "d", "e")
     pre_vote.before_tick(10.1)
     first = {"round": links.sent[-1][1]["round"]}
     pre_vote.on_granted(links.peers["b"], first)
-    pre_vote.before_tick(10.1 + ASK_AGAIN_S)
+    pre_vote.before_tick(10.1 + RETRY_INTERVAL_S)
     assert len(links.sent) == 8
     pre_vote.on_granted(links.peers["c"], first)
-    pre_vote.before_tick(10.11 + ASK_AGAIN_S)
-    assert pre_vote.standing
+    pre_vote.before_tick(10.11 + RETRY_INTERVAL_S)
+    assert pre_vote.in_progress
 
 
-def test_a_word_from_a_leader_ends_it():
+def test_a_message_from_a_leader_ends_the_pre_vote():
     pre_vote, inside, links = made("b", "c")
     pre_vote.before_tick(10.1)
     inside.election_deadline = 12.5  # as PySyncObj does when a leader sends something or it gives its vote
-    assert not pre_vote.standing
+    assert not pre_vote.in_progress
     pre_vote.on_granted(links.peers["b"], {"round": links.sent[-1][1]["round"]})
     pre_vote.before_tick(10.2)
     assert inside.election_deadline == 12.5
 
 
-def test_who_agreed_before_there_was_a_leader_is_asked_again_when_that_one_is_silent():
+def test_grants_from_before_the_last_leader_do_not_count():
     pre_vote, inside, links = made("b", "c")
     pre_vote.before_tick(10.1)
     pre_vote.on_granted(links.peers["b"], {"round": links.sent[-1][1]["round"]})
     inside.election_deadline = 12.5  # another node was faster, and got this one's vote
     pre_vote.before_tick(10.2)
     pre_vote.before_tick(12.6)
-    assert pre_vote.standing
+    assert pre_vote.in_progress
     assert inside.election_deadline > 12.6, "PySyncObj must not stand yet"
 
 
@@ -104,6 +104,6 @@ def test_a_single_node_needs_no_votes():
 def test_a_node_agrees_when_its_leader_is_silent_and_the_log_is_no_worse(heard_ago, leads, term, index, agrees):
     pre_vote, _, links = made("b", "c")
     if heard_ago is not None:
-        pre_vote.on_leader(20.0 - heard_ago)
-    pre_vote.on_question(links.peers["b"], {"round": 5, "term": term, "index": index}, 20.0, leads=leads)
+        pre_vote.on_leader_message(20.0 - heard_ago)
+    pre_vote.on_request(links.peers["b"], {"round": 5, "term": term, "index": index}, 20.0, leads=leads)
     assert links.sent == ([("b", {"type": "pre_vote_granted", "round": 5})] if agrees else [])

@@ -69,7 +69,7 @@ async def test_an_election_deadline_that_passes_within_a_tick_starts_no_election
         node._links._onNodeConnected(peer)
     passed = node._internals.election_deadline = clock() - 1.0
     term = node.status.term
-    node._internals.tick(may_stand=False)
+    node._internals.tick(may_start_election=False)
     assert (node.status.term, node._internals.election_deadline) == (term, passed)
-    node._internals.tick(may_stand=True)
+    node._internals.tick(may_start_election=True)
     assert node.status.term == term + 1

@@ -55,7 +55,7 @@ class Killed(BaseException):
 
 def test_an_upgrade_that_is_killed_at_any_step_is_completed_later(tmp_path):
     whole = copy_of(1, tmp_path / "whole")
-    DataFolder.kept(whole, 3).close()
+    DataFolder.persistent(whole, 3).close()
     expected = contents(whole)
     steps = 0
     while True:
@@ -76,12 +76,12 @@ def test_an_upgrade_that_is_killed_at_any_step_is_completed_later(tmp_path):
             for owner, name in ((disk, "write_all"), (disk, "create"), (Path, "replace"), (Path, "unlink")):
                 patch.setattr(owner, name, until_killed(getattr(owner, name)))
             try:
-                DataFolder.kept(folder, 3).close()
+                DataFolder.persistent(folder, 3).close()
             except Killed:
                 pass
             else:
                 break
-        DataFolder.kept(folder, 3).close()
+        DataFolder.persistent(folder, 3).close()
         assert contents(folder) == expected
         steps += 1
     assert steps > 20
@@ -103,9 +103,9 @@ def test_a_full_disk_leaves_the_old_folder(monkeypatch, tmp_path):
     with monkeypatch.context() as patch:
         patch.setattr(disk, "write_all", write)
         with pytest.raises(UsageError, match=r"No space left on device\. Nothing was changed"):
-            DataFolder.kept(folder, 3)
+            DataFolder.persistent(folder, 3)
     assert files(folder) == before
-    DataFolder.kept(folder, 3).close()
+    DataFolder.persistent(folder, 3).close()
     assert len(contents(folder)) == 3
 
 
@@ -116,10 +116,10 @@ def test_a_damaged_node_is_named_and_the_others_go_on_without_it(file, tmp_path)
     damaged.write_bytes(damaged.read_bytes()[:30] + b"c" + damaged.read_bytes()[31:])
     before = files(folder)
     with pytest.raises(UsageError, match=f"{damaged} is damaged.*remove the folder {damaged.parent}"):
-        DataFolder.kept(folder, 3)
+        DataFolder.persistent(folder, 3)
     assert files(folder) == before
     shutil.rmtree(damaged.parent)
-    DataFolder.kept(folder, 3).close()
+    DataFolder.persistent(folder, 3).close()
     assert len(contents(folder)) == 3
 
 
@@ -130,5 +130,5 @@ def test_a_pickle_that_would_run_code_runs_none(tmp_path):
     command = f"cos\nmkdir\n(V{trace}\ntR.".encode()
     snapshot.write_bytes(b"confman-demo-snapshot-1\n" + command)
     with pytest.raises(UsageError, match="is no plain value"):
-        DataFolder.kept(folder, 3)
+        DataFolder.persistent(folder, 3)
     assert not trace.exists()

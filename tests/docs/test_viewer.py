@@ -67,7 +67,7 @@ async def test_the_help_opens_the_manual_and_its_keys_do_not_reach_the_cluster(s
 async def test_the_manual_does_not_open_while_it_would_slow_the_load(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.play(screen_story.election_run(screen_story.START), until=screen_story.START + 35)
-        assert board.app.state.loads_here
+        assert board.app.state.loads_in_process
         await board.press("question_mark", "d")
         assert isinstance(board.app.screen, HelpDialog)
         assert "confman-tui docs" in board.toasts()[-1]

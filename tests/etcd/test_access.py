@@ -28,11 +28,11 @@ class GuardedCluster(EtcdCluster):
     def urls(self):
         return tuple(url.replace("http:", "https:") for url in super().urls)
 
-    def _options(self, node):
+    def _etcd_flags(self, node):
         given = {"trusted-ca-file": self._authority.file, "cert-file": self.certificate, "key-file": self.certificate}
         # unlike simple tokens, these expire while they are in use
         tokens = {"auth-token": f"jwt,priv-key={self.certificate},sign-method=HS256,ttl=3s", "bcrypt-cost": 4}
-        return {**super()._options(node), **given, **tokens, "client-cert-auth": "true"}
+        return {**super()._etcd_flags(node), **given, **tokens, "client-cert-auth": "true"}
 
     def post(self, path, **body):
         """Whether a node did it."""

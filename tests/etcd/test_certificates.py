@@ -35,10 +35,10 @@ class TlsEtcd(EtcdCluster):
         issued.private_key_and_cert_chain_pem.write_to_path(path := self._files / f"{days}.pem")
         return str(path)
 
-    def _options(self, node):
+    def _etcd_flags(self, node):
         own = self.certificate(next(self._days))
         tls = {"trusted-ca-file": self.ca_file, "cert-file": own, "key-file": own, "client-cert-auth": "true"}
-        return super()._options(node) | tls
+        return super()._etcd_flags(node) | tls
 
     def flags(self, client_days, urls):
         return ["--nodes", ",".join(urls), "--ca-file", str(self.ca_file), "--cert", self.certificate(client_days)]

@@ -39,8 +39,8 @@ class OneMember(EtcdCluster):
     def urls(self):
         return tuple(url.replace("http:", "https:") if "cert-file" in self.options else url for url in super().urls)
 
-    def _options(self, node):
-        return {**super()._options(node), "bcrypt-cost": 4, **self.options}
+    def _etcd_flags(self, node):
+        return {**super()._etcd_flags(node), "bcrypt-cost": 4, **self.options}
 
 
 @contextmanager
@@ -181,8 +181,8 @@ async def test_the_dashboard_writes_nothing_until_a_scenario_starts(tmp_path):
         try:
             await session.open()
             await changes.choose_tier(session, "small")
-            await changes.put_back(session)
-            await events.until(lambda: session.cluster.monitor.watch_use().polls > 5)
+            await changes.reset_data(session)
+            await events.until(lambda: session.cluster.monitor.polling_load().polls > 5)
             assert cluster.revision() == 1
             (result,) = await run_series(session, ["mixed-10u"])
         finally:

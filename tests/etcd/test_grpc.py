@@ -10,11 +10,11 @@ import pytest
 import trustme
 
 from confman_tui.clients.api import UnreachableError
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.protocols import etcd_protocols
 from confman_tui.clients.tls import TlsOptions, make_context
 from confman_tui.demo.etcd import EtcdCluster
-from confman_tui.load.causes import of_error
+from confman_tui.load.causes import failure_from_error
 from confman_tui.load.connection import ClientOptions
 from confman_tui.load.grpc_client import GrpcClient
 from confman_tui.systems.interface import Access, Request
@@ -44,8 +44,8 @@ class Cluster(EtcdCluster):
     def urls(self):
         return tuple(url.replace("http:", "https:") if self.tls else url for url in super().urls)
 
-    def _options(self, node):
-        return {**super()._options(node), **self.options}
+    def _etcd_flags(self, node):
+        return {**super()._etcd_flags(node), **self.options}
 
     def succeeds(self, method, url, body=None):
         try:
@@ -63,7 +63,7 @@ class Cluster(EtcdCluster):
             assert self.succeeds("POST", f"{self.urls[0]}/v3/auth/{path}", body)
 
     def client(self, protocol):
-        return ConfmanClient("", tls=self.tls, timeout_s=20, connect_s=20, access=Access("etcd", protocol=protocol))
+        return ClusterClient("", tls=self.tls, timeout_s=20, connect_s=20, access=Access("etcd", protocol=protocol))
 
     def document(self, line, home, codes=(0,), **variables):
         arguments = [*line.split(), "--json", "--nodes", ",".join(self.urls), *self.flags]
@@ -118,7 +118,10 @@ async def test_responses_equal_those_of_the_gateway(folder):
                 assert actual.outcome == expected.outcome, request.path
                 assert actual.status != 200 or json.loads(actual.body) == json.loads(expected.body), request.path
             watch = post("watch", create_request={"key": b"n/0", "start_revision": 1})
-            async with aclosing(http.follow(node, watch)) as expected, aclosing(grpc.follow(node, watch)) as actual:
+            async with (
+                aclosing(http.stream_lines(node, watch)) as expected,
+                aclosing(grpc.stream_lines(node, watch)) as actual,
+            ):
                 for _ in ("created", "event"):
                     assert json.loads(await anext(actual)) == json.loads(await anext(expected))
                 cluster.kill(node)
@@ -131,9 +134,9 @@ def test_a_timeout_is_indeterminate_only_if_the_write_was_sent():
 
     def put(timeout_s):
         try:
-            return client.ask(node, post("kv/put", key=b"k"), {}, perf_counter() + timeout_s).status_code
+            return client.send_request(node, post("kv/put", key=b"k"), {}, perf_counter() + timeout_s).status_code
         except Exception as error:
-            return of_error(error).cause.name, of_error(error).did_not_happen
+            return failure_from_error(error).cause.name, failure_from_error(error).did_not_happen
 
     with running(1, {}) as cluster:
         (node,) = cluster.urls

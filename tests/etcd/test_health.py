@@ -19,8 +19,8 @@ QUOTA = 1_500_000
 
 
 class SmallCluster(EtcdCluster):
-    def _options(self, node):
-        return {**super()._options(node), "quota-backend-bytes": QUOTA}
+    def _etcd_flags(self, node):
+        return {**super()._etcd_flags(node), "quota-backend-bytes": QUOTA}
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.load.locust_setup import prepare
+from confman_tui.load.locust_setup import prepare_locust
 from confman_tui.session.events import Phase
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import resolve
@@ -79,7 +79,7 @@ def test_a_drill_is_judged_and_loses_nothing(tmp_path, fault):
 async def test_on_the_screen_a_killed_leader_is_followed_by_another_and_comes_back(tmp_path, monkeypatch):
     for kind in ("CONFIG_HOME", "STATE_HOME", "CACHE_HOME", "RUNTIME_DIR"):
         monkeypatch.setenv(f"XDG_{kind}", str(tmp_path / kind.lower()))
-    prepare()
+    prepare_locust()
     said = {**DEMO, "duration": "5s", "output-dir": str(tmp_path / "results")}
     session = SessionThread(resolve("bench", said, {}, tmp_path / "no-config.toml", None).settings, make_demo)
     app = ConfmanApp(session, UiOptions(tmp_path / "results"))
@@ -102,7 +102,7 @@ async def test_on_the_screen_a_killed_leader_is_followed_by_another_and_comes_ba
             await until(lambda: state.last is not None, "the run's end")
             assert state.last is not None
             assert state.last.verification is not None
-            assert (state.last.verification.judged, state.last.verification.lost) == (True, 0)
+            assert (state.last.verification.conclusive, state.last.verification.lost) == (True, 0)
     finally:
         session.quit()
         ended = await asyncio.to_thread(session.join, DEADLINE_S)

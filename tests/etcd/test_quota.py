@@ -13,8 +13,8 @@ pytestmark = pytest.mark.etcd
 
 
 class SmallCluster(EtcdCluster):
-    def _options(self, node):
-        return {**super()._options(node), "quota-backend-bytes": 16 * 1024**2}
+    def _etcd_flags(self, node):
+        return {**super()._etcd_flags(node), "quota-backend-bytes": 16 * 1024**2}
 
 
 @pytest.fixture

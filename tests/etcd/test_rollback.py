@@ -8,7 +8,7 @@ import httpx
 import pytest
 
 from confman_tui.checks.durability.replicas import ReplicaReader
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.demo.etcd import EtcdCluster
 from confman_tui.systems.interface import Access
 from tests.support.program import StartedProgram, run
@@ -66,7 +66,7 @@ async def test_each_member_serves_its_own_read_back():
     """A follower gets only the commit index from its leader, so linearizable reads need no local variant."""
     with EtcdCluster(election_timeout_ms=(300, 600)) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
-        async with ConfmanClient("", nodes=cluster.urls, access=Access("etcd")) as client:
+        async with ClusterClient("", nodes=cluster.urls, access=Access("etcd")) as client:
             for url in cluster.urls:
                 before = {one: counter(one, "etcd_mvcc_range_total") for one in cluster.urls}
                 await ReplicaReader(client).get_entry(url, "space", "key", 10)

@@ -22,9 +22,9 @@ class Etcd(EtcdCluster):
         super().__init__(nodes, election_timeout_ms=(500, 1000))
         self._more = options
 
-    def _options(self, node):
+    def _etcd_flags(self, node):
         more = {name: value(node) if callable(value) else value for name, value in self._more.items()}
-        return super()._options(node) | more
+        return super()._etcd_flags(node) | more
 
     @property
     def flags(self):

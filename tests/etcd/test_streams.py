@@ -11,7 +11,7 @@ import pytest
 
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.checks.watches import check_watches
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core.clock import now
 from confman_tui.demo.etcd import EtcdCluster
 from confman_tui.history.log import OperationLog
@@ -156,9 +156,9 @@ async def test_a_tampered_stream_is_caught(etcd, tampering):
     def written():
         return sorted(one.revision for one in operations if one.kind is Kind.WATCH_PUT and one.ok)
 
-    class Tampering(ConfmanClient):
-        async def follow(self, node, request):
-            async with aclosing(super().follow(node, request)) as lines:
+    class Tampering(ClusterClient):
+        async def stream_lines(self, node, request):
+            async with aclosing(super().stream_lines(node, request)) as lines:
                 async for line in lines:
                     seen.append(line)
                     if len(seen) == 4 and tampering == "compacted":

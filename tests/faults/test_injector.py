@@ -45,55 +45,55 @@ def test_on_the_demo_cluster_at_once():
     injector, control = demo()
     plan = injector.preview(KILL, A)
     assert (plan.needs_confirmation, plan.warning, plan.target) == (False, "", f"pid 7: {A}")
-    fault = injector.cause(KILL, A)
+    fault = injector.inject(KILL, A)
     assert (fault.kind, fault.node, fault.at, fault.by) == (KILL, A, 100.0, "you")
     assert control.did == [("kill", A)]
-    assert injector.standing() == (fault,)
+    assert injector.active_faults() == (fault,)
 
 
 @pytest.mark.parametrize("kind", [KILL, PAUSE, ISOLATE])
-def test_without_a_majority_left_it_asks_first(kind):
+def test_a_fault_that_removes_the_quorum_needs_confirmation(kind):
     injector, _ = demo()
-    injector.cause(PAUSE, A)
+    injector.inject(PAUSE, A)
     plan = injector.preview(kind, B)
     assert plan.needs_confirmation
     assert "only 1 of 3 voters" in plan.warning
     with pytest.raises(FaultRefusedError, match=":6100 is paused"):
-        injector.cause(kind, B)
+        injector.inject(kind, B)
 
 
-def test_it_asks_although_the_polling_has_not_noticed_the_first_fault_yet():
+def test_confirmation_is_needed_before_polls_show_the_first_fault():
     control = Nodes()
     injector = FaultInjector(FaultLog(view_of(NODES, NODES)), control, DEMO, clock=Time())
-    injector.cause(ISOLATE, A)
+    injector.inject(ISOLATE, A)
     assert injector.preview(KILL, B).needs_confirmation
 
 
 @pytest.mark.parametrize("kind", [KILL, PAUSE, ISOLATE])
 def test_the_last_live_node_is_left_alone(kind):
     injector, control = demo()
-    injector.cause(KILL, A)
-    injector.cause(KILL, B, keep_quorum=False)
-    for ask in (injector.preview, injector.cause):
+    injector.inject(KILL, A)
+    injector.inject(KILL, B, keep_quorum=False)
+    for ask in (injector.preview, injector.inject):
         with pytest.raises(FaultRefusedError, match=":6300 is the last live node"):
             ask(kind, C)
     assert len(control.did) == 2
     single, _ = demo((A,))
     with pytest.raises(FaultRefusedError, match="last live node"):
-        single.cause(kind, A)
+        single.inject(kind, A)
 
 
 def test_a_foreign_cluster_needs_leave_and_a_person():
     injector, control = local(allow=False)
     for kind in (KILL, PAUSE):
         with pytest.raises(FaultRefusedError, match="--allow-faults"):
-            injector.cause(kind, A)
+            injector.inject(kind, A)
     assert control.did == []
     injector, control = local()
     plan = injector.preview(PAUSE, A)
     assert plan.needs_confirmation
     assert "other clients far more than a kill" in plan.warning
-    injector.cause(PAUSE, A)
+    injector.inject(PAUSE, A)
     assert not injector.preview(RESUME, A).needs_confirmation
 
 
@@ -109,14 +109,14 @@ def test_the_fault_is_stamped_when_the_signal_is_sent(is_demo, at):
 
     control.kill = slow  # type: ignore[method-assign]
     injector = FaultInjector(injector.log, control, DEMO if is_demo else means(), clock=injector._clock)
-    assert injector.cause(KILL, A).at == at
+    assert injector.inject(KILL, A).at == at
 
 
 def test_a_foreign_kill_without_a_restart_command_is_described_as_such():
     injector, _ = local(restart=False)
     assert "can't be undone" in injector.preview(KILL, A).warning
     assert "be undone" not in injector.preview(PAUSE, A).warning
-    injector.cause(KILL, A)
+    injector.inject(KILL, A)
     done, failed = injector.revive()
     assert done == ()
     assert "--restart-cmd" in failed[0]
@@ -127,7 +127,7 @@ def test_a_foreign_kill_without_a_restart_command_is_described_as_such():
 def test_isolating_is_for_the_demo_cluster(kind):
     injector, _ = local()
     with pytest.raises(FaultRefusedError, match="demo cluster only"):
-        injector.cause(kind, A)
+        injector.inject(kind, A)
 
 
 def test_a_process_that_does_not_answer_like_confman_is_left_alone():
@@ -141,26 +141,26 @@ def test_a_process_that_does_not_answer_like_confman_is_left_alone():
 def test_unknown_nodes_and_doubled_faults_are_refused():
     injector, _ = demo()
     with pytest.raises(FaultRefusedError, match="is not one of this cluster's nodes"):
-        injector.cause(KILL, "http://127.0.0.1:9")
-    injector.cause(PAUSE, A)
+        injector.inject(KILL, "http://127.0.0.1:9")
+    injector.inject(PAUSE, A)
     with pytest.raises(FaultRefusedError, match=":6100 is paused already"):
-        injector.cause(PAUSE, A)
-    injector.cause(KILL, A)
+        injector.inject(PAUSE, A)
+    injector.inject(KILL, A)
     for kind in (KILL, PAUSE, ISOLATE):
         with pytest.raises(FaultRefusedError, match="killed already"):
-            injector.cause(kind, A)
+            injector.inject(kind, A)
     for kind in (RESUME, HEAL):
         with pytest.raises(FaultRefusedError, match="nothing to undo"):
-            injector.cause(kind, A)
+            injector.inject(kind, A)
     with pytest.raises(FaultRefusedError, match="nothing to undo"):
-        injector.cause(RESTART, B)
+        injector.inject(RESTART, B)
 
 
 def test_revive_undoes_everything_once():
     injector, control = demo()
-    injector.cause(KILL, A)
-    injector.cause(PAUSE, B, keep_quorum=False)
-    injector.cause(ISOLATE, B)
+    injector.inject(KILL, A)
+    injector.inject(PAUSE, B, keep_quorum=False)
+    injector.inject(ISOLATE, B)
     done, failed = injector.revive("drill")
     assert failed == ()
     assert {(fault.kind, fault.node, fault.by) for fault in done} == {
@@ -174,7 +174,7 @@ def test_revive_undoes_everything_once():
 
 def test_a_failed_revival_is_reported_and_the_fault_remains():
     injector, control = demo()
-    injector.cause(KILL, A)
+    injector.inject(KILL, A)
     control.fails = "no such program"
     assert injector.revive() == ((), ("no such program",))
     with pytest.raises(FaultRefusedError, match="no such program"):
@@ -185,8 +185,8 @@ def test_a_failed_revival_is_reported_and_the_fault_remains():
 
 def test_resume_all_resumes_and_does_nothing_else():
     injector, control = demo()
-    injector.cause(KILL, A)
-    injector.cause(PAUSE, B, keep_quorum=False)
+    injector.inject(KILL, A)
+    injector.inject(PAUSE, B, keep_quorum=False)
     [fault] = injector.resume_all()
     assert (fault.kind, fault.node, fault.by) == (RESUME, B, "exit")
     assert control.did[-1] == ("resume", B)
@@ -195,12 +195,12 @@ def test_resume_all_resumes_and_does_nothing_else():
 
 def test_a_node_that_somebody_else_brought_back_can_be_hurt_again():
     injector, control = demo()
-    injector.cause(KILL, A)
+    injector.inject(KILL, A)
     control.dead.clear()
     with pytest.raises(FaultRefusedError, match="killed already"):
-        injector.cause(KILL, A)
+        injector.inject(KILL, A)
     injector.log.observe(view_of(NODES, NODES, 110.0))
-    injector.cause(KILL, A)
+    injector.inject(KILL, A)
     assert control.did == [("kill", A), ("kill", A)]
 
 
@@ -211,7 +211,7 @@ def test_one_node_always_stays_up_and_all_others_return(asked, is_demo):
         try:
             plan = injector.preview(kind, node)
             unhurt = set(NODES) - control.dead - control.paused - control.cut
-            injector.cause(kind, node, keep_quorum=False)
+            injector.inject(kind, node, keep_quorum=False)
             injector.log.observe(view_of(NODES, control.live()))
         except FaultRefusedError:
             continue
@@ -221,29 +221,29 @@ def test_one_node_always_stays_up_and_all_others_return(asked, is_demo):
             assert plan.needs_confirmation
     injector.revive()
     assert control.dead | control.paused | control.cut == set()
-    assert injector.standing() == ()
+    assert injector.active_faults() == ()
 
 
 def test_worse_links_take_no_node_away_and_one_healing_undoes_all_of_them():
     injector, control = demo()
     assert not injector.preview(FaultKind.SLOW, A).needs_confirmation
-    slow = injector.cause(FaultKind.SLOW, A, amount=0.35)
-    lose = injector.cause(FaultKind.LOSE, A)
+    slow = injector.inject(FaultKind.SLOW, A, amount=0.35)
+    lose = injector.inject(FaultKind.LOSE, A)
     assert (slow.amount, lose.amount) == (0.35, 0.2)
-    injector.cause(FaultKind.SLOW, B)
+    injector.inject(FaultKind.SLOW, B)
     assert control.did == [("slow 0.35", A), ("lose 0.2", A), ("slow 0.2", B)]
     assert not injector.preview(KILL, C).needs_confirmation
-    injector.cause(FaultKind.MUTE, A)
+    injector.inject(FaultKind.MUTE, A)
     assert injector.preview(KILL, C).needs_confirmation
     assert [fault.kind for fault in injector.revive()[0]] == [HEAL, HEAL]
-    assert injector.standing() == ()
+    assert injector.active_faults() == ()
 
 
 @pytest.mark.parametrize("kind", [FaultKind.MUTE, FaultKind.DEAFEN, FaultKind.SLOW, FaultKind.LOSE])
 def test_other_clusters_links_are_not_ours(kind):
     injector, control = local()
     with pytest.raises(FaultRefusedError, match="on the demo cluster only"):
-        injector.cause(kind, A)
+        injector.inject(kind, A)
     assert control.did == []
 
 
@@ -256,9 +256,9 @@ def test_the_quorum_is_kept(voters, tolerated):
     nodes = urls(voters)
     injector, _ = demo(nodes)
     for node in nodes[:tolerated]:
-        injector.cause(KILL, node)
+        injector.inject(KILL, node)
     with pytest.raises(FaultRefusedError, match=f"of {voters} voters would be left"):
-        injector.cause(KILL, nodes[-1])
+        injector.inject(KILL, nodes[-1])
 
 
 @pytest.mark.parametrize(("third", "why"), [({"voter": False}, "is not a voter"), ({"endpoint": None}, "may be down")])
@@ -269,5 +269,5 @@ def test_a_learner_or_an_unobserved_voter_does_not_secure_the_quorum(third, why)
     membership = replace(view.membership, members=(*others, replace(last, **third)))
     injector.log.observe(replace(view, known_membership=membership))
     with pytest.raises(FaultRefusedError, match=why):
-        injector.cause(PAUSE, A)
+        injector.inject(PAUSE, A)
     assert control.did == []

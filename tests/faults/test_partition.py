@@ -6,7 +6,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
-from confman_tui.faults.users_nodes import UsersNodes
+from confman_tui.faults.users_nodes import ExternalNodes
 from confman_tui.session.running.fault_conductor import nodes_of_step, peer_of_step
 from confman_tui.settings import resolve
 from confman_tui.settings.fault_kinds import FaultKind
@@ -58,25 +58,25 @@ def test_the_targets_of_a_step_are_two_different_nodes(injector, ends, link):
 
 def test_it_needs_confirmation_only_if_the_quorum_depends_on_the_link(injector):
     assert not injector.preview(PARTITION, A, B).needs_confirmation
-    injector.cause(KILL, C)
+    injector.inject(KILL, C)
     assert injector.preview(PARTITION, A, B).needs_confirmation
     with pytest.raises(FaultRefusedError, match="was not partitioned"):
-        injector.cause(PARTITION, A, peer=B)
+        injector.inject(PARTITION, A, peer=B)
 
 
 def test_two_partitions_of_one_node_are_healed_separately(injector):
-    injector.cause(PARTITION, B, peer=C)
+    injector.inject(PARTITION, B, peer=C)
     with pytest.raises(FaultRefusedError, match="already"):
-        injector.cause(PARTITION, C, peer=B)
-    second = injector.cause(PARTITION, B, peer=A, keep_quorum=False)
-    assert injector.cause(HEAL, B).nodes == (B, C)
-    assert injector.standing() == (second,)
+        injector.inject(PARTITION, C, peer=B)
+    second = injector.inject(PARTITION, B, peer=A, keep_quorum=False)
+    assert injector.inject(HEAL, B).nodes == (B, C)
+    assert injector.active_faults() == (second,)
     assert set(second.nodes) == {A, B}
 
 
 @pytest.mark.parametrize(("ends", "blamed"), [((B, A), True), ((A, B), True), ((B, C), False)])
 def test_it_explains_the_loss_of_a_leader_at_either_end(injector, ends, blamed):
-    fault = injector.cause(PARTITION, ends[0], peer=ends[1])
+    fault = injector.inject(PARTITION, ends[0], peer=ends[1])
     assert injector.log.blame(A, fault.at + 1) == (fault if blamed else None)
 
 
@@ -99,7 +99,7 @@ def test_incomplete_commands_are_refused(commands, message):
 def test_both_commands_get_both_nodes_and_the_heal_runs_once(tmp_path, healed_by):
     log = tmp_path / "log"
     commands = {kind: f"sh -c 'echo {kind} {{number}} {{peer_number}} >> {log}'" for kind in (PARTITION, HEAL)}
-    control = UsersNodes(NODES, FaultMeans(commands=commands))
+    control = ExternalNodes(NODES, FaultMeans(commands=commands))
     try:
         ran = [control.partition(C, A), *([control.heal(C)] if healed_by == "heal" else [])]
         wait_for(lambda: all(command.returned for command in ran), "the commands finished")

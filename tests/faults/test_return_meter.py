@@ -5,8 +5,8 @@ import pytest
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.view import ViewMachine
-from confman_tui.faults.node_return import NodeReturn
-from confman_tui.faults.return_meter import AFTER_S, STEPS_LIMIT_S, ReturnMeter
+from confman_tui.faults.node_return import NodeRecovery
+from confman_tui.faults.return_meter import ATTRIBUTION_WINDOW_S, STEPS_LIMIT_S, RecoveryTimer
 from confman_tui.history.write_outcome import WriteOutcome
 from tests.support.operations import register_read, register_write
 from tests.support.timelines import FAST, NODES, answer
@@ -22,13 +22,13 @@ class Story:
 
     def __init__(self):
         self.writes = WriteStream()
-        self.meter = ReturnMeter(self.writes)
+        self.meter = RecoveryTimer(self.writes)
         self.machine = ViewMachine(NODES)
-        self.returned: list[NodeReturn] = []
+        self.returned: list[NodeRecovery] = []
         self.at = AT - 20
         self.number = 0
         self.meter.load_changed(AT - 20)
-        self.meter.fault(Fault(FaultKind.PAUSE, A, AT - 8))
+        self.meter.on_fault(Fault(FaultKind.PAUSE, A, AT - 8))
         self.poll(A, AT - 10, "leader", A, 1)
         for node in (B, C):
             self.poll(node, AT - 3, "leader" if node == B else "follower", B, 2)
@@ -39,13 +39,13 @@ class Story:
         self.meter.polled(poll, self.machine.view(poll.answered))
 
     def resume(self):
-        self.meter.fault(Fault(FaultKind.RESUME, A, AT, "schedule"))
+        self.meter.on_fault(Fault(FaultKind.RESUME, A, AT, "schedule"))
 
     def write(self, value, start):
-        self.meter.operation(register_write(KEY, value, start, start + 0.01, B, WriteOutcome.ACKNOWLEDGED))
+        self.meter.on_operation(register_write(KEY, value, start, start + 0.01, B, WriteOutcome.ACKNOWLEDGED))
 
     def read(self, value, start, node=A):
-        self.meter.operation(register_read(KEY, node, node, start, start + 0.002, WriteOutcome.ACKNOWLEDGED, value))
+        self.meter.on_operation(register_read(KEY, node, node, start, start + 0.002, WriteOutcome.ACKNOWLEDGED, value))
 
     def run(self, until, slow=(0.0, 0.0), share=0.5):
         """Writes go on, fewer of them in one stretch; they began 20 s before the return."""
@@ -82,10 +82,16 @@ def test_each_step_is_the_moment_at_which_it_was_shown():
     assert steps.follows_s == pytest.approx(0.1 + FAST)
     assert steps.caught_up_s == steps.total_s == pytest.approx(0.152)
     assert steps.uncertainty_s == pytest.approx(0.092), "from the read before, sent at 0.06, to the end of this"
-    story.run(AT + 0.15 + AFTER_S + 0.5)
+    story.run(AT + 0.15 + ATTRIBUTION_WINDOW_S + 0.5)
     costs = story.returned[1]
     assert len(story.returned) == 2
-    assert (costs.over, costs.cost, costs.dip_s, costs.writes_failed, costs.election_s) == (True, False, 0.0, 0, None)
+    assert (costs.over, costs.had_impact, costs.dip_s, costs.writes_failed, costs.election_s) == (
+        True,
+        False,
+        0.0,
+        0,
+        None,
+    )
 
 
 def test_a_poll_sent_before_the_end_of_the_fault_only_shows_that_the_node_answers():
@@ -116,7 +122,7 @@ def test_a_node_that_follows_and_refuses_reads_has_not_caught_up():
     story.write(1, AT + 0.1)
     for number in range(10):
         start = AT + 0.2 + number
-        story.meter.operation(register_read(KEY, A, A, start, start + 0.9, WriteOutcome.REFUSED))
+        story.meter.on_operation(register_read(KEY, A, A, start, start + 0.9, WriteOutcome.REFUSED))
     story.run(AT + 10.0)
     assert story.returned == []
     so_far = story.meter.so_far(Fault(FaultKind.RESUME, A, AT))
@@ -174,27 +180,27 @@ def lost(origin, fault, first_write_s):
     return Election(origin, fault, B, C, 2, 3, 1, 0.0, None, None, None, None, first_write_s, None, 0.05, 0.0)
 
 
-def test_an_election_that_no_other_fault_explains_is_the_returns():
+def test_an_unexplained_election_is_attributed_to_the_recovery():
     story = Story()
     story.caught_up()
-    story.meter.election(lost(AT + 1.2, None, None), over=False)
+    story.meter.on_election(lost(AT + 1.2, None, None), over=False)
     story.run(AT + 4.0)
     assert not story.returned[-1].over, "it goes on"
-    story.meter.election(lost(AT + 1.2, None, 3.0), over=True)
+    story.meter.on_election(lost(AT + 1.2, None, 3.0), over=True)
     story.run(AT + 4.5)
     assert not story.returned[-1].over, "what follows it belongs to it"
-    story.run(AT + 4.2 + AFTER_S + 0.5)
+    story.run(AT + 4.2 + ATTRIBUTION_WINDOW_S + 0.5)
     assert story.returned[-1].election_s == pytest.approx(1.2)
     assert story.returned[-1].new_leader == C
 
 
-def test_the_next_fault_ends_what_a_return_may_have_cost():
+def test_the_next_fault_ends_the_measurement_of_a_recoverys_impact():
     story = Story()
     story.caught_up()
     story.run(AT + 0.5)
     kill = Fault(FaultKind.KILL, B, AT + 0.6)
-    story.meter.fault(kill)
-    story.meter.election(lost(AT + 0.6, kill, None), over=False)
+    story.meter.on_fault(kill)
+    story.meter.on_election(lost(AT + 0.6, kill, None), over=False)
     story.writes.evidence.failed(AT + 0.3, B)
     story.writes.evidence.failed(AT + 0.7, B)
     story.tick(AT + 0.8)

@@ -11,10 +11,10 @@ import pytest
 
 from confman_tui.faults import local_process, users_nodes
 from confman_tui.faults.control import FaultRefusedError, NodeControl
-from confman_tui.faults.local_process import Listener, find_listener, shown_command
-from confman_tui.faults.users_nodes import PREPARED_S, UsersNodes
+from confman_tui.faults.local_process import Listener, find_listener, format_command
+from confman_tui.faults.users_nodes import PREPARED_S, ExternalNodes
 from confman_tui.settings.fault_kinds import FaultKind
-from confman_tui.settings.fault_means import COMMANDED as COMMANDED_KINDS
+from confman_tui.settings.fault_means import FAULT_CMD_KINDS as COMMANDED_KINDS
 from confman_tui.settings.fault_means import FaultMeans
 from tests.support.odd_servers import free_port
 from tests.support.port_listener import SOURCE, answering_pid, listener, restart_command
@@ -23,7 +23,7 @@ from tests.support.waiting import DEADLINE_S, wait_for
 
 @pytest.fixture
 def control():
-    made = UsersNodes()
+    made = ExternalNodes()
     yield made
     made.close()
 
@@ -79,7 +79,7 @@ def test_a_prepared_fault_needs_no_search(control, monkeypatch):
 
 
 def test_close_resumes_what_is_paused():
-    control = UsersNodes()
+    control = ExternalNodes()
     with listener() as (node, process), listener() as (other, second):
         control.pause(node)
         control.pause(other)
@@ -90,8 +90,8 @@ def test_close_resumes_what_is_paused():
 
 DRIVER = """
 import sys, time
-from confman_tui.faults.users_nodes import UsersNodes
-control = UsersNodes()
+from confman_tui.faults.users_nodes import ExternalNodes
+control = ExternalNodes()
 control.pause(sys.argv[1])
 print(control.guard.pid, flush=True)
 {then}
@@ -121,7 +121,7 @@ def test_the_program_ends_and_the_paused_node_is_resumed(end):
 
 
 def test_the_guard_outlives_what_a_terminal_sends():
-    control = UsersNodes()
+    control = ExternalNodes()
     with listener() as (node, process):
         control.pause(node)
         guard = control.guard.pid
@@ -157,7 +157,7 @@ def restarts(command):
 def test_killed_and_started_again_by_the_restart_command(tmp_path, monkeypatch):
     monkeypatch.setenv("CONFMAN_BENCH_API_KEY", "confman_secret")
     with listener() as (node, process):
-        control = UsersNodes((node,), restarts(restart_command(tmp_path)), tmp_path / "logs")
+        control = ExternalNodes((node,), restarts(restart_command(tmp_path)), tmp_path / "logs")
         with pytest.raises(FaultRefusedError, match="already"):
             control.restart(node)
         control.kill(node)
@@ -179,12 +179,12 @@ def test_killed_and_started_again_by_the_restart_command(tmp_path, monkeypatch):
 
 def test_a_restart_command_that_is_none():
     node = f"http://127.0.0.1:{free_port()}"
-    control = UsersNodes((node,), restarts("/no/such/program {port}"))
+    control = ExternalNodes((node,), restarts("/no/such/program {port}"))
     command = control.restart(node)
     wait_for(lambda: command.returned is not None)
     assert command.problem == "can't be run: /no/such/program: No such file or directory"
     control.close()
-    without = UsersNodes()
+    without = ExternalNodes()
     with pytest.raises(FaultRefusedError, match="--restart-cmd"):
         without.restart("http://127.0.0.1:1")
     without.close()
@@ -237,10 +237,12 @@ def test_another_users_process(control, monkeypatch):
 def test_another_users_process_that_the_system_does_not_show(control, monkeypatch):
     with listener() as (node, process):
         port = int(node.rpartition(":")[2])
-        monkeypatch.setattr(local_process, "_listening", lambda asked: [("127.0.0.1", None)] if asked == port else [])
+        monkeypatch.setattr(
+            local_process, "_sockets_on_port", lambda asked: [("127.0.0.1", None)] if asked == port else []
+        )
         with pytest.raises(FaultRefusedError, match="belongs to another user"):
             control.pause(node)
-        monkeypatch.setattr(local_process, "_listening", lambda asked: [])
+        monkeypatch.setattr(local_process, "_sockets_on_port", lambda asked: [])
         with pytest.raises(FaultRefusedError, match="belongs to another user"):
             control.pause(node)
         assert not stopped(process)
@@ -369,11 +371,11 @@ def test_the_command_line_is_shown_without_secrets(control):
     ],
 )
 def test_secrets_in_a_shown_command_are_hidden(arguments, shown):
-    assert shown_command(arguments) == shown
+    assert format_command(arguments) == shown
 
 
 def test_a_long_command_line_is_cut():
-    assert len(shown_command(["x" * 1000])) <= 160
+    assert len(format_command(["x" * 1000])) <= 160
 
 
 # By command
@@ -381,10 +383,10 @@ def test_a_long_command_line_is_cut():
 NODE = "http://10.0.0.7:2379"
 COMMANDED = """
 import sys, time
-from confman_tui.faults.users_nodes import UsersNodes
+from confman_tui.faults.users_nodes import ExternalNodes
 from confman_tui.settings.fault_means import FaultKind, FaultMeans
 commands = {FaultKind.PAUSE: sys.argv[1] + " pause {port}", FaultKind.RESUME: sys.argv[1] + " resume {port}"}
-UsersNodes((sys.argv[2],), FaultMeans(commands=commands)).pause(sys.argv[2])
+ExternalNodes((sys.argv[2],), FaultMeans(commands=commands)).pause(sys.argv[2])
 print("asked", flush=True)
 time.sleep(60)
 """
@@ -400,7 +402,7 @@ def script(folder, text):
 
 def by_command(folder, text=""):
     means = FaultMeans(commands=dict.fromkeys(COMMANDED_KINDS, script(folder, text) + " {fault} {port}"))
-    return UsersNodes((NODE,), means)
+    return ExternalNodes((NODE,), means)
 
 
 def did(folder):

@@ -76,7 +76,7 @@ def test_a_search_that_would_take_too_long_gives_no_verdict():
     # Sixteen writes at one time, and a read of what none of them wrote: each set of writes is tried.
     history: list[Interval[Operation]] = [Interval(("write", (number,), True), 0, 100) for number in range(16)]
     history.append(Interval(("read", (99,), True), 50, 60))
-    assert Search(history, None, apply).run(most_steps=1000) is None
+    assert Search(history, None, apply).run(max_steps=1000) is None
 
 
 def test_a_long_history_is_judged_in_little_memory():

@@ -56,7 +56,7 @@ def test_operations_of_every_kind_come_back_as_they_were(added):
             assert list(log.of(kind, namespace=namespace)) == [one for one in theirs if one.kind is kind]
 
 
-def test_no_write_is_lost_when_two_threads_use_the_book(monkeypatch):
+def test_no_write_is_lost_when_two_threads_use_the_recorder(monkeypatch):
     monkeypatch.setattr(log_module, "_CHUNK_BYTES", 1000)
     book = HistoryRecorder()
 
@@ -109,7 +109,7 @@ def fill(log, number):
         log.extend([put("shared", f"key-{number:04x}{n:08x}", n, 1.0, 2.0, NODES[number], WriteOutcome.ACKNOWLEDGED)])
 
 
-def test_a_write_can_be_booked_while_another_is_read():
+def test_a_write_can_be_logged_while_the_log_is_read():
     log = OperationLog()
     fill(log, 0)
     reading = log.writes("shared")
@@ -119,7 +119,7 @@ def test_a_write_can_be_booked_while_another_is_read():
     assert log.count() == 10_001
 
 
-def test_the_book_feeds_stream_and_ledger_and_starts_a_new_page():
+def test_the_recorder_feeds_stream_and_log_and_starts_a_new_log():
     book = HistoryRecorder()
     observer: OperationSink = book
     for n, outcome in enumerate(OUTCOMES):

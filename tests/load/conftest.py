@@ -7,11 +7,11 @@ from collections.abc import Iterator
 import pytest
 
 from confman_tui.load.engine import Engine
-from confman_tui.load.locust_setup import prepare
+from confman_tui.load.locust_setup import prepare_locust
 from tests.support.confman_server import Server
 from tests.support.waiting import DEADLINE_S
 
-prepare()
+prepare_locust()
 
 
 @pytest.fixture(scope="session")

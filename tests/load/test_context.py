@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from confman_tui.clients.tls import TlsOptions
 from confman_tui.core.errors import UsageError
 from confman_tui.history.write_outcome import value_digest
-from confman_tui.load.context import RunContext, from_variables
+from confman_tui.load.context import RunContext, context_from_variables
 from confman_tui.load.entries import WriteMaker
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.settings.payload_kinds import PayloadKind
@@ -114,7 +114,7 @@ def test_a_registry_is_read(tmp_path, entry):
         ('[["n", 3]]', "entry 1"),
     ],
 )
-def test_a_registry_that_is_none_is_refused(tmp_path, text, said):
+def test_a_malformed_registry_is_refused(tmp_path, text, said):
     path = tmp_path / "keys.json"
     path.write_text(text)
     with pytest.raises(UsageError, match=said) as raised:
@@ -127,13 +127,13 @@ def test_a_registry_that_is_not_there_is_refused(tmp_path):
         read_registry(tmp_path / "none.json")
 
 
-def test_variables_are_taken():
-    shared = from_variables({**GOOD, "BENCH_PAYLOAD_SIZE": "10"}, "http://h:1/", reads=False, writes=True)
+def test_bench_variables_configure_the_context():
+    shared = context_from_variables({**GOOD, "BENCH_PAYLOAD_SIZE": "10"}, "http://h:1/", reads=False, writes=True)
     write = shared.writes.next()
     assert write.namespace == "bench-small-000"
     assert len(value_of(write)) == 10
     assert shared.board.current.for_leader(3) == "http://h:1"
-    assert len(value_of(from_variables(GOOD, "http://h:1", reads=False, writes=True).writes.next())) == 1024
+    assert len(value_of(context_from_variables(GOOD, "http://h:1", reads=False, writes=True).writes.next())) == 1024
 
 
 @pytest.mark.parametrize(
@@ -159,12 +159,12 @@ def test_variables_are_taken():
 )
 def test_variables_that_are_missing_or_wrong_are_named(variables, said):
     with pytest.raises(UsageError, match=said):
-        from_variables(variables, "http://h:1", reads=True, writes=True)
+        context_from_variables(variables, "http://h:1", reads=True, writes=True)
 
 
 @pytest.mark.parametrize("text", ['["bench-small-000", "bench-small-001"]', " bench-small-000,bench-small-001, "])
 def test_namespaces_are_a_json_list_as_in_the_original_suite_or_names_with_commas(text):
-    shared = from_variables({**GOOD, "BENCH_NAMESPACES": text}, "http://h:1", reads=False, writes=True)
+    shared = context_from_variables({**GOOD, "BENCH_NAMESPACES": text}, "http://h:1", reads=False, writes=True)
     assert [shared.writes.next().namespace for _ in range(3)] == [
         "bench-small-000",
         "bench-small-001",

@@ -438,9 +438,9 @@ import os, signal, sys, threading
 handler = lambda *_: None
 signal.signal(signal.SIGWINCH, handler)
 from confman_tui.load.engine import Engine
-from confman_tui.load.locust_setup import prepare
+from confman_tui.load.locust_setup import prepare_locust
 assert "locust" not in sys.modules and "gevent" not in sys.modules
-prepare()
+prepare_locust()
 assert signal.getsignal(signal.SIGWINCH) is handler
 assert "LOCUST_SKIP_MONKEY_PATCH" not in os.environ
 import socket, gevent.monkey
@@ -472,7 +472,7 @@ assert threading.active_count() == 1
     assert "ZeroDivisionError" in log
 
 
-def test_a_key_is_in_no_log_and_no_file(server, tmp_path):
+def test_the_api_key_is_in_no_log_and_no_file(server, tmp_path):
     engine = Engine(tmp_path / "engine.log")
     root = logging.getLogger()
     level = root.level
@@ -491,7 +491,7 @@ def test_a_key_is_in_no_log_and_no_file(server, tmp_path):
         assert the_plan.api_key not in path.read_text()
 
 
-def test_how_long_a_request_may_take_is_the_plans(engine, server):
+def test_the_request_timeout_comes_from_the_plan(engine, server):
     server.control(delays_s=[2.3])
     engine.set_targets(server.url, (server.url,))
     impatient = run(engine, plan(users=2, seconds=0.2))

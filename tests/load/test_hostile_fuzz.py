@@ -150,7 +150,7 @@ class Ends:
         self.book = Book()
         self.shared = context.RunContext(the_plan, TargetBoard(Targets(nodes[0], nodes, nodes[0], nodes)), self.book)
         environment: Any = Environment(user_classes=[users.MixedUser], events=Events())  # type: ignore[no-untyped-call]
-        context.inject(environment, self.shared)
+        context.attach_context(environment, self.shared)
         environment.events.request.add_listener(self._on_request)
         self.user = users.MixedUser(environment)
         self.events: list[dict[str, Any]] = []

@@ -14,7 +14,7 @@ import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.run_model import Cause, SecondSample
-from confman_tui.load.saturation import BoundRule
+from confman_tui.load.saturation import GeneratorBoundDetector
 from confman_tui.settings.scenarios import Target
 from confman_tui.workloads.data.seeded_values import seeded_value
 from tests.support.hostile_servers import Asked, HostileServer, drip, endless, honest, http
@@ -100,7 +100,7 @@ def test_a_redirect_to_nowhere_is_reported(engine, location, shown):
     assert list(outcome.error_texts) == [f"redirected away: 307 to {shown}"]
 
 
-def test_ever_new_targets_do_not_fill_the_texts(engine):
+def test_distinct_redirect_targets_keep_error_texts_bounded(engine):
     names = iter(range(10**9))
     with HostileServer(redirecting(302, lambda _: f"http://host-{next(names)}/")) as node:
         engine.set_targets(node.url, (node.url,))
@@ -151,7 +151,7 @@ def test_a_second_redirect_is_not_followed(engine, location):
     assert book.outcomes() == {WriteOutcome.UNKNOWN}
 
 
-def test_a_redirect_that_is_never_whole_is_a_timeout(engine):
+def test_an_incomplete_redirect_is_a_timeout(engine):
     head = b"HTTP/1.1 307 X\r\nLocation: /\r\nContent-Length: 1000\r\n\r\n"
     with HostileServer(lambda _: drip(head)) as node:
         engine.set_targets(node.url, (node.url,))
@@ -197,7 +197,7 @@ def test_a_200_with_something_else_is_a_wrong_answer(engine, the_plan):
 
 
 @pytest.mark.parametrize("size", [1, 12, SIZE])
-def test_an_entry_is_one_however_it_is_written(engine, size):
+def test_an_entry_is_accepted_in_any_formatting(engine, size):
     def script(asked):
         value = seeded_value(*asked.name, size)
         fields = json.loads(asked.entry(value))
@@ -297,7 +297,7 @@ def test_a_dripping_answer_is_a_timeout(engine, begin):
     assert only(outcome, Cause.TIMEOUT)
 
 
-def test_a_slow_answer_within_the_time_is_none(engine):
+def test_a_slow_response_within_the_timeout_succeeds(engine):
     def script(asked):
         whole = http(200, asked.entry("x" * SIZE))
         return [part for at in range(0, len(whole), 400) for part in (whole[at : at + 400], 0.01)]
@@ -310,7 +310,7 @@ def test_a_slow_answer_within_the_time_is_none(engine):
 # File descriptors
 
 
-def test_without_file_descriptors_requests_fail_for_that_and_the_run_is_marked(engine):
+def test_running_out_of_file_descriptors_fails_requests_and_warns(engine):
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     samples: list[SecondSample] = []
     book = Book()
@@ -326,7 +326,7 @@ def test_without_file_descriptors_requests_fail_for_that_and_the_run_is_marked(e
     assert outcome.failures_by_cause[Cause.OUT_OF_FILES] > 0
     assert outcome.error_texts["out of file descriptors"] == outcome.failures_by_cause[Cause.OUT_OF_FILES]
     assert Counter(end[-1] for end in book.ends)[WriteOutcome.NOT_SENT] == outcome.failures_by_cause[Cause.OUT_OF_FILES]
-    rule = BoundRule(the_plan, 2)
+    rule = GeneratorBoundDetector(the_plan, 2)
     for sample in samples:
         rule.add(sample)
     assert rule.verdict is not None

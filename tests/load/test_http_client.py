@@ -9,7 +9,7 @@ import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.connection import ClientOptions
-from confman_tui.load.http_client import Client
+from confman_tui.load.http_client import Http1Client
 from confman_tui.load.run_model import Cause
 from confman_tui.settings.scenarios import Target
 from confman_tui.systems.interface import Request
@@ -22,13 +22,13 @@ READ = Request("GET", "/api/v1/namespaces/a/config/b")
 
 @pytest.fixture
 def client():
-    client = Client(ClientOptions(1000, DEADLINE_S, lambda: None))
+    client = Http1Client(ClientOptions(1000, DEADLINE_S, lambda: None))
     yield client
     client.close()
 
 
 def ask(client, node, request=READ):
-    return client.ask(node, request, {}, perf_counter() + DEADLINE_S)
+    return client.send_request(node, request, {}, perf_counter() + DEADLINE_S)
 
 
 @pytest.mark.parametrize("mode", ["close", "reset", "cut"])
@@ -86,7 +86,7 @@ def test_two_answers_to_one_request_are_malformed_and_reach_no_other(engine):
     assert outcome.error_texts == {"other: malformed answer": outcome.requests}
 
 
-def test_bytes_that_nobody_asked_for_end_a_connection_also_without_a_rest(client):
+def test_unsolicited_bytes_end_a_connection(client):
     # the second answer comes in a packet of its own, when the first has been read
     with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor(1) as node:
         url = f"http://127.0.0.1:{listener.getsockname()[1]}"
@@ -121,7 +121,7 @@ def test_an_answer_that_comes_before_the_request_is_whole_is_read(client):
         refused.result(DEADLINE_S)
 
 
-def test_a_header_cannot_hold_another(client, server):
+def test_a_header_with_a_line_break_is_refused(client, server):
     with pytest.raises(ValueError, match="line break"):
         ask(client, server.url, READ._replace(headers={"X-Key": "a\r\nX-Other: b"}))
 

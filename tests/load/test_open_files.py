@@ -10,11 +10,11 @@ pytest.importorskip("resource")
 _ALLOW = """
 import resource, sys
 from confman_tui.core.errors import UsageError
-from confman_tui.load.open_files import allow
+from confman_tui.load.open_files import raise_open_file_limit
 soft, hard, users, nodes, processes = map(int, sys.argv[1:])
 resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
 try:
-    allow(users, nodes, processes)
+    raise_open_file_limit(users, nodes, processes)
 except UsageError as error:
     sys.exit(f"{error.exit_code} {error}")
 print(resource.getrlimit(resource.RLIMIT_NOFILE)[0])

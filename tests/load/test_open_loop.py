@@ -129,7 +129,7 @@ def test_idle_users_open_no_connections(engine, server):
     assert server.control()["connections"] < 50
 
 
-def test_nothing_is_left_of_many_runs(engine, server):
+def test_repeated_runs_leak_nothing(engine, server):
     def files():
         return len(list(Path("/dev/fd").iterdir()))
 
@@ -190,7 +190,7 @@ def test_the_rate_changes_while_it_runs(engine, server):
     assert outcome.failures == 0
 
 
-def test_a_closed_loop_has_no_rate_and_takes_none(engine, server):
+def test_a_closed_loop_ignores_set_rate(engine, server):
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
     future = engine.run(plan(users=1, seconds=None), on_sample=samples.append)

@@ -108,7 +108,7 @@ def test_longer_than_a_minute_is_a_minute_in_the_histogram_and_itself_as_the_gre
 
 def test_nothing_recorded_has_no_percentiles():
     recorder, totals = Recorder(0.0), RunTotals(0.0)
-    sample = totals.add(recorder.cut(1.0, a_context(), users=1))
+    sample = totals.add(recorder.close_second(1.0, a_context(), users=1))
     assert (sample.ok, sample.failures, sample.p50_us, sample.max_us) == (0, 0, None, None)
     outcome = totals.outcome(1.0, stopped_early=False)
     assert outcome.p99_us is None
@@ -129,11 +129,11 @@ def test_the_seconds_add_up_to_the_run(seconds, tick):
     for number, second in enumerate(seconds):
         for place, (method, milliseconds, cause) in enumerate(second):
             if place % tick == 0:
-                recorder.mark(100.0 + number + place / 1000)
+                recorder.mark_reads(100.0 + number + place / 1000)
             failure: Any = RequestFailure(cause) if cause is not None else None
             meta: dict[str, Any] = {"exception": failure, "response": None, "node": NODES[place % 3]}
             recorder.on_request(request_type=method, response_time=milliseconds, **meta)
-        samples.append(totals.add(recorder.cut(101.0 + number, context, users=3)))
+        samples.append(totals.add(recorder.close_second(101.0 + number, context, users=3)))
         good = Counter(int(ms * 1000) for _method, ms, cause in second if cause is None)
         figures = (samples[-1].p50_us, samples[-1].p99_us, samples[-1].max_us)
         assert figures == (tuple(nearest_ranks(good, [50, 99, 100])) if good else (None, None, None))
@@ -172,7 +172,7 @@ def test_the_seconds_add_up_to_the_run(seconds, tick):
 def test_requests_in_flight_and_the_age_of_the_oldest():
     recorder, totals, context = Recorder(0.0), RunTotals(0.0), a_context()
     context.in_flight.update({3: 0.25, 1: 0.5})
-    sample = totals.add(recorder.cut(1.0, context, users=2))
+    sample = totals.add(recorder.close_second(1.0, context, users=2))
     assert sample.in_flight == 2
     assert sample.oldest_in_flight_s == pytest.approx(0.75)
 
@@ -185,7 +185,7 @@ def test_a_warmup_is_in_the_samples_and_not_in_the_outcome():
     totals = RunTotals(100.0, warmup_s=2.0)
     samples = []
     for second, latency in enumerate([9000, 8000, 10, 20, 30]):
-        assert totals.warm == (second >= 2)
+        assert totals.warmup_over == (second >= 2)
         samples.append(totals.add(a_second(100.0 + second, [latency])))
     outcome = totals.outcome(105.0, stopped_early=False)
     assert [sample.warmup for sample in samples] == [True, True, False, False, False]
@@ -221,7 +221,7 @@ def test_a_run_too_short_to_separate_its_first_seconds():
 
 
 @given(st.lists(st.lists(st.integers(1, 10**7), max_size=30), min_size=1, max_size=5))
-def test_merged_seconds_are_the_second_of_all(parts):
+def test_merged_counts_equal_counting_all_requests_together(parts):
     merged = SecondCounts.merged([a_second(7.0, part, 8.0 + number) for number, part in enumerate(parts)])
     pooled = a_second(7.0, [value for part in parts for value in part], 7.0 + len(parts))
     one, other = RunTotals(7.0), RunTotals(7.0)
@@ -243,9 +243,9 @@ def test_reads_within_a_second_are_all_of_its_reads_and_no_others(steps):
     for wait_ms, what in [*steps, (1, "cut")]:
         at += wait_ms / 1000
         if what == "mark":
-            recorder.mark(at)
+            recorder.mark_reads(at)
         elif what == "cut":
-            seconds.append(recorder.cut(at, context, users=1))
+            seconds.append(recorder.close_second(at, context, users=1))
         else:
             exception = RequestFailure(Cause.TIMEOUT, "late") if what == "failed read" else None
             recorder.on_request("PUT" if what == "write" else "GET", 1.0, exception)
@@ -263,7 +263,7 @@ def test_reads_within_a_second_are_all_of_its_reads_and_no_others(steps):
     for moment in ended:
         assert any(start - 0.001 <= moment <= end + 0.001 for start, end, *_ in shown)
     whole = SecondCounts.merged(seconds)
-    whole.begin_at(990.0)
+    whole.move_start(990.0)
     moved = whole.reads_within()
     assert [part[2:] for part in moved] == [part[2:] for part in shown]
     assert all(

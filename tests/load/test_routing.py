@@ -23,7 +23,7 @@ class Rig:
         self.balancer = Balancer(routing, 40, lambda: self.now)
 
     def fail(self, node, cause):
-        self.balancer.failed(node, cause, self.now, lambda node: self._back.wait())
+        self.balancer.on_failure(node, cause, self.now, lambda node: self._back.wait())
 
     def revive(self):
         self._back.set()

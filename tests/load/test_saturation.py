@@ -7,15 +7,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.load.generator_use import UseTotals
+from confman_tui.load.generator_use import GeneratorUseTotals
 from confman_tui.load.run_model import Cause, RunPlan, SecondSample
 from confman_tui.load.saturation import (
     CPU_LIMIT,
     LAG_LIMIT_S,
-    BoundRule,
+    GeneratorBoundDetector,
+    GeneratorLimit,
     GeneratorSample,
-    Limit,
-    over_limit,
+    exceeded_limit,
 )
 from confman_tui.settings.scenarios import Target
 from confman_tui.settings.workload import Workload
@@ -52,7 +52,7 @@ def run_of(*samples, watched=WATCHED):
 
 def bound_of(seconds, plan, cores):
     """Whether the generator was the limit in a run of these seconds."""
-    rule = BoundRule(plan, cores)
+    rule = GeneratorBoundDetector(plan, cores)
     for sample, watched in seconds:
         rule.add(sample, watched)
     return rule.verdict
@@ -63,22 +63,22 @@ def bound_of(seconds, plan, cores):
     [
         (IDLE, None),
         (replace(IDLE, engine_cpu=CPU_LIMIT), None),
-        (replace(IDLE, engine_cpu=0.901), Limit.THREAD),
+        (replace(IDLE, engine_cpu=0.901), GeneratorLimit.THREAD),
         (replace(IDLE, hub_lag_s=LAG_LIMIT_S), None),
-        (replace(IDLE, hub_lag_s=0.0201), Limit.LAG),
-        (replace(IDLE, worker_cpu={"a": 0.5, "b": 0.95}), Limit.WORKER),
+        (replace(IDLE, hub_lag_s=0.0201), GeneratorLimit.LAG),
+        (replace(IDLE, worker_cpu={"a": 0.5, "b": 0.95}), GeneratorLimit.WORKER),
         (replace(IDLE, worker_cpu={"a": 0.5, "b": 0.9}), None),
-        (replace(BUSY, worker_cpu={"a": 0.5}), Limit.MASTER),
-        (replace(BUSY, worker_cpu={"a": 0.95}), Limit.WORKER),
+        (replace(BUSY, worker_cpu={"a": 0.5}), GeneratorLimit.MASTER),
+        (replace(BUSY, worker_cpu={"a": 0.95}), GeneratorLimit.WORKER),
     ],
 )
 def test_a_second_is_over_a_limit_only_above_it(sample, limit):
-    assert over_limit(sample) is limit
+    assert exceeded_limit(sample) is limit
 
 
 def test_a_worker_that_waits_for_a_core_is_over_its_limit_too():
     starved = replace(IDLE, worker_cpu={"a": 0.6, "b": 0.95}, worker_wait={"a": 0.35})
-    assert over_limit(starved) is Limit.WORKER
+    assert exceeded_limit(starved) is GeneratorLimit.WORKER
     alone = replace(IDLE, worker_cpu={"a": 0.6, "b": 0.2}, worker_wait={"a": 0.35, "b": 0.1})
     verdict = bound_of(run_of(*[alone] * 3, watched=FULL), replace(PLAN, workers=2), 4)
     assert verdict is not None
@@ -88,9 +88,9 @@ def test_a_worker_that_waits_for_a_core_is_over_its_limit_too():
 
 def test_waiting_for_a_core_counts_as_using_it():
     starved = replace(IDLE, engine_cpu=0.6)
-    assert over_limit(starved, replace(WATCHED, engine_wait=0.35)) is Limit.THREAD
-    assert over_limit(starved, replace(WATCHED, engine_wait=0.25)) is None
-    assert over_limit(starved, replace(WATCHED, engine_wait=None)) is None
+    assert exceeded_limit(starved, replace(WATCHED, engine_wait=0.35)) is GeneratorLimit.THREAD
+    assert exceeded_limit(starved, replace(WATCHED, engine_wait=0.25)) is None
+    assert exceeded_limit(starved, replace(WATCHED, engine_wait=None)) is None
 
 
 @pytest.mark.parametrize(
@@ -146,14 +146,14 @@ def test_the_rule_is_what_its_definition_says(samples, warm_up, cores):
     stretches = [list(group) for is_over, group in groupby(seconds[warm_up:], key=over) if is_over]
     lengths = [sum(s.end - s.start for s, _ in stretch) for stretch in stretches]
     expected = sum(length for length in lengths if length > 2.9)
-    rule = BoundRule(PLAN, cores)
+    rule = GeneratorBoundDetector(PLAN, cores)
     reached = [rule.add(*second) for second in seconds]
     verdict = rule.verdict
     assert verdict == bound_of(seconds, PLAN, cores)
     assert (verdict.seconds if verdict else 0) == round(expected)
     assert sum(reached) == sum(length > 2.9 for length in lengths), "once per stretch"
     last = seconds[warm_up:][-1:]
-    assert (rule.lasting is not None) == bool(last and over(last[0]) and lengths[-1] > 2.9)
+    assert (rule.ongoing is not None) == bool(last and over(last[0]) and lengths[-1] > 2.9)
     if verdict is not None:
         assert verdict.reason
         assert verdict.advice
@@ -225,7 +225,7 @@ def test_less_load_never_makes_it_worse(samples):
          "the master thread used 97 % of a core", "fewer users"),
     ],
 )  # fmt: skip
-def test_the_words_fit_the_case(sample, watched, plan, cores, reason, advice):
+def test_reason_and_advice_match_the_limit(sample, watched, plan, cores, reason, advice):
     verdict = bound_of(run_of(*[sample] * 4, watched=watched), plan, cores)
     assert verdict is not None
     assert (verdict.reason, verdict.advice) == (reason, advice)
@@ -238,14 +238,14 @@ def test_the_reason_is_what_lasted_longest():
 
 
 def test_means_are_over_time_and_leave_the_warm_up_out():
-    totals = UseTotals()
-    assert totals.use() is None
+    totals = GeneratorUseTotals()
+    assert totals.summary() is None
     watched = replace(WATCHED, node_cpu={"http://n1": 0.5})
     totals.add(replace(BUSY, warmup=True), watched)
     totals.add(replace(IDLE, engine_cpu=0.1, end=3.0, worker_cpu={"w": 0.5}), watched)
     totals.add(replace(IDLE, engine_cpu=0.5), replace(watched, machine_cpu=None, node_cpu={}))
     totals.add(replace(IDLE, end=0.001, engine_cpu=7.0), watched)  # a moment's share is the clock's granularity
-    use = totals.use()
+    use = totals.summary()
     assert use is not None
     assert use.gauges["engine_cpu"].mean == pytest.approx((0.1 * 3 + 0.5) / 4)
     assert use.gauges["engine_cpu"].max == 0.5

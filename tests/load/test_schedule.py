@@ -8,8 +8,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.core.clock import now
-from confman_tui.load.schedule import MOST_SENDERS, UNDER_WAY_S, Schedule, senders_for
-from confman_tui.load.timer import LoopTimer, TimerFile, make_timer
+from confman_tui.load.schedule import BACKLOG_GRACE_S, MAX_DEFAULT_USERS, Schedule, default_open_loop_users
+from confman_tui.load.timer import GeventTimer, TimerfdTimer, make_timer
 from tests.support.waiting import DEADLINE_S
 
 EPOCH = 1_790_000_000.0
@@ -29,7 +29,7 @@ def near(times):
 def all_due(schedule, at):
     """Take everything that is due."""
     taken = []
-    while (due := schedule.take(at)) is not None:
+    while (due := schedule.take_due(at)) is not None:
         taken.append(due)
     return taken
 
@@ -40,12 +40,12 @@ def test_as_many_are_due_as_the_rate_says(rate, seconds, looks):
     schedule.begin(EPOCH, EPOCH + seconds)
     taken = 0
     for look in looks:
-        backlog = schedule.not_started(EPOCH + look + UNDER_WAY_S)
+        backlog = schedule.not_started(EPOCH + look + BACKLOG_GRACE_S)
         taken += len(all_due(schedule, EPOCH + look))
         # what is due but has not begun is the backlog, taken or not
-        assert backlog == schedule.not_started(EPOCH + look + UNDER_WAY_S)
+        assert backlog == schedule.not_started(EPOCH + look + BACKLOG_GRACE_S)
         # (from the run's end on it leaves nothing out, also not what became due in its last 10 ms)
-        if not look < seconds <= look + UNDER_WAY_S:
+        if not look < seconds <= look + BACKLOG_GRACE_S:
             assert abs(backlog - taken) <= 1
         assert abs(taken - min(look, seconds) * schedule.rate) <= 1 + 1e-6
     all_due(schedule, EPOCH + 100)
@@ -101,7 +101,7 @@ def test_requests_are_evenly_spaced_and_the_last_is_due_before_the_end(rate):
     schedule = Schedule(rate)
     seconds = 1000 / rate
     schedule.begin(EPOCH, EPOCH + seconds)
-    assert schedule.take(EPOCH - 1e-3) is None
+    assert schedule.take_due(EPOCH - 1e-3) is None
     due = all_due(schedule, EPOCH + 2 * seconds)
     assert len(due) == 1000
     assert due[0] == EPOCH
@@ -125,11 +125,11 @@ def test_another_rate_counts_from_now_on():
     assert schedule.rate == 1.0
 
 
-def test_a_rate_of_nothing_is_a_pause():
+def test_a_rate_of_zero_pauses_the_schedule():
     # a worker without users has no part of the rate
     schedule = Schedule(0.0)
     schedule.begin(EPOCH, EPOCH + 10)
-    assert schedule.take(EPOCH + 1) is None
+    assert schedule.take_due(EPOCH + 1) is None
     schedule.set_rate(10.0, EPOCH + 1)
     assert len(all_due(schedule, EPOCH + 1.95)) == 10
     schedule.set_rate(0.0, EPOCH + 2)
@@ -145,39 +145,39 @@ def test_a_slower_pace_keeps_its_distance_from_the_last_request():
     schedule.begin(EPOCH)
     all_due(schedule, EPOCH)
     schedule.set_rate(0.5, EPOCH + 0.05)
-    assert schedule.take(EPOCH + 1.99) is None
-    assert schedule.take(EPOCH + 2.001) == near(EPOCH + 2)
+    assert schedule.take_due(EPOCH + 1.99) is None
+    assert schedule.take_due(EPOCH + 2.001) == near(EPOCH + 2)
 
 
 def test_requests_due_after_a_stop_are_assigned_to_no_user():
     schedule = Schedule(10.0)
     schedule.begin(EPOCH, EPOCH + 10)
     taken = all_due(schedule, EPOCH + 0.35)
-    assert [schedule.began(due, EPOCH + 0.4) for due in taken] == pytest.approx([0.4, 0.3, 0.2, 0.1], abs=1e-6)
+    assert [schedule.record_start(due, EPOCH + 0.4) for due in taken] == pytest.approx([0.4, 0.3, 0.2, 0.1], abs=1e-6)
     schedule.stop(EPOCH + 0.95)
     assert schedule.not_started(EPOCH + 5) == 6
     # the oldest of them waited from 0.4 until the stop
-    assert schedule.cut_lag(EPOCH + 5) == pytest.approx(0.55, abs=1e-6)
+    assert schedule.pop_max_lag_s(EPOCH + 5) == pytest.approx(0.55, abs=1e-6)
     assert len(all_due(schedule, EPOCH + 5)) == 6
-    assert schedule.take(EPOCH + 5) is None
-    assert schedule.cut_lag(EPOCH + 5) == 0.0
+    assert schedule.take_due(EPOCH + 5) is None
+    assert schedule.pop_max_lag_s(EPOCH + 5) == 0.0
 
 
 def test_a_request_that_begins_in_time_is_not_late():
     schedule = Schedule(10.0)
-    assert schedule.take(EPOCH) == EPOCH
-    assert schedule.began(EPOCH, EPOCH - 1e-7) == 0.0
-    assert (schedule.not_started(EPOCH), schedule.cut_lag(EPOCH)) == (0, 0.0)
+    assert schedule.take_due(EPOCH) == EPOCH
+    assert schedule.record_start(EPOCH, EPOCH - 1e-7) == 0.0
+    assert (schedule.not_started(EPOCH), schedule.pop_max_lag_s(EPOCH)) == (0, 0.0)
 
 
 def test_the_pool_is_large_enough_for_a_stall_but_bounded():
-    assert senders_for(0.5, 1) == 1
-    assert senders_for(0.5, 10) == 10
-    assert senders_for(50.0, 10) == 100
-    assert senders_for(100_000.0, 10) == MOST_SENDERS
-    assert senders_for(100.0, 5_000) == 5_000
-    assert senders_for(10.0, 10, request_timeout_s=10.0) == 100
-    assert senders_for(50.0, 10, request_timeout_s=0.5) == 100
+    assert default_open_loop_users(0.5, 1) == 1
+    assert default_open_loop_users(0.5, 10) == 10
+    assert default_open_loop_users(50.0, 10) == 100
+    assert default_open_loop_users(100_000.0, 10) == MAX_DEFAULT_USERS
+    assert default_open_loop_users(100.0, 5_000) == 5_000
+    assert default_open_loop_users(10.0, 10, request_timeout_s=10.0) == 100
+    assert default_open_loop_users(50.0, 10, request_timeout_s=0.5) == 100
 
 
 class TestTheLine:
@@ -190,9 +190,9 @@ class TestTheLine:
 
         def user(number):
             while len(order) < 60:
-                due = schedule.take(now())
+                due = schedule.take_due(now())
                 if due is None:
-                    due = schedule.wait(schedule.waiter())
+                    due = schedule.wait(schedule.new_waiter())
                 assert due is not None
                 order.append(number)
                 late.append(now() - due)
@@ -208,8 +208,8 @@ class TestTheLine:
     def test_a_rate_that_rises_wakes_who_waits_for_a_far_request(self):
         schedule = Schedule(0.001)
         schedule.begin(now())
-        assert schedule.take(now()) is not None
-        waiting = gevent.spawn(lambda: schedule.wait(schedule.waiter()))
+        assert schedule.take_due(now()) is not None
+        waiting = gevent.spawn(lambda: schedule.wait(schedule.new_waiter()))
         gevent.sleep(0)
         schedule.set_rate(1000.0, now())
         assert waiting.get(timeout=DEADLINE_S) is not None
@@ -218,19 +218,19 @@ class TestTheLine:
     def test_a_dismissed_or_killed_user_loses_no_request(self):
         schedule = Schedule(1.0)
         schedule.begin(now() + 0.2)
-        waiters = [schedule.waiter() for _ in range(3)]
+        waiters = [schedule.new_waiter() for _ in range(3)]
         users = [gevent.spawn(schedule.wait, waiter) for waiter in waiters]
         gevent.sleep(0)
-        schedule.dismiss(waiters[0])
-        schedule.dismiss(waiters[0])
+        schedule.cancel_wait(waiters[0])
+        schedule.cancel_wait(waiters[0])
         users[1].kill()
         assert users[0].get(timeout=DEADLINE_S) is None
         assert users[2].get(timeout=DEADLINE_S) is not None
         schedule.close()
 
 
-@pytest.mark.parametrize("kind", [LoopTimer, TimerFile, make_timer])
-def test_an_alarm_rings_once_for_its_last_setting(kind):
+@pytest.mark.parametrize("kind", [GeventTimer, TimerfdTimer, make_timer])
+def test_a_timer_fires_once_for_its_last_setting(kind):
     rung: list[float] = []
     alarm = kind(gevent.get_hub().loop, lambda: rung.append(now()))
     begun = now()

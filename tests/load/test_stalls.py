@@ -14,45 +14,45 @@ from tests.support.waiting import DEADLINE_S, wait_for
 def test_think_time_is_no_stall():
     meter = StallMeter()
     for at in (0, 60):
-        meter.sent(0, at)
-        meter.succeeded(0, at + 0.25, "a")
-    assert meter.cut(100) == (0.25, [], 0)
+        meter.on_request_sent(0, at)
+        meter.on_success(0, at + 0.25, "a")
+    assert meter.close_interval(100) == (0.25, [], 0)
 
 
 def test_failures_and_back_off_add_up_but_think_time_between_them_does_not():
     meter = StallMeter()
-    meter.sent(3, 0)
-    meter.failed(3)
-    meter.thinks(3, 2.25)
-    assert meter.cut(30) == (2.25, [3], 1)
-    meter.sent(3, 60)
-    meter.succeeded(3, 60.5, "a")
-    assert meter.cut(61) == (2.75, [3], 0)
-    assert meter.cut(62) == (0, [], 0)
+    meter.on_request_sent(3, 0)
+    meter.on_failure(3)
+    meter.begin_think_time(3, 2.25)
+    assert meter.close_interval(30) == (2.25, [3], 1)
+    meter.on_request_sent(3, 60)
+    meter.on_success(3, 60.5, "a")
+    assert meter.close_interval(61) == (2.75, [3], 0)
+    assert meter.close_interval(62) == (0, [], 0)
 
 
 def test_a_request_in_flight_counts_before_it_ends():
     meter = StallMeter()
-    meter.sent(0, 0)
-    assert meter.cut(5) == (5, [0], 1)
+    meter.on_request_sent(0, 0)
+    assert meter.close_interval(5) == (5, [0], 1)
 
 
 def test_in_an_open_loop_a_failed_user_waits_until_its_node_serves_anyone():
     meter = StallMeter()
-    meter.sent(0, 0)
-    meter.failed(0)
-    meter.idles(0, lambda node: node == "a")
+    meter.on_request_sent(0, 0)
+    meter.on_failure(0)
+    meter.mark_idle(0, lambda node: node == "a")
     for at, node in ((1, "b"), (4, "a")):
-        meter.sent(1, at)
-        meter.succeeded(1, at, node)
-    assert meter.cut(50) == (4, [0], 0)
+        meter.on_request_sent(1, at)
+        meter.on_success(1, at, node)
+    assert meter.close_interval(50) == (4, [0], 0)
 
 
 def test_workers_add_up_to_the_longest_stall_and_distinct_users_without_the_warm_up():
     merger, totals = SecondsMerger(0), RunTotals(0, warmup_s=1)
     for worker, number, stall_s, users in (("a", 1, 9, [7]), ("a", 2, 1, [0]), ("b", 2, 3, [5]), ("a", 3, 2, [0])):
         merger.add(worker, number, second_of(number - 1, number, client_stall_s=stall_s, stalled=users))
-    for second in merger.rest():
+    for second in merger.pop_remaining():
         totals.add(second)
     outcome = totals.outcome(3, stopped_early=False)
     assert (outcome.client_stall_s, outcome.stalled_users) == (3, 2)

@@ -38,7 +38,7 @@ def locust(variables, *arguments, until=None):
     return subprocess.CompletedProcess(command, process.returncode, output, errors)
 
 
-def test_it_runs_them(server, tmp_path):
+def test_stock_locust_runs_the_user_classes(server, tmp_path):
     server.seed(list(KEYS))
     registry = tmp_path / "keys.json"
     registry.write_text(json.dumps([{"namespace": namespace, "key": key} for namespace, key in KEYS]))

@@ -95,10 +95,10 @@ def test_a_node_that_is_not_ready_yet_moves_its_own_users_only():
     assert {board.current.for_any(user) for user in (0, 3)} == {B, C}
 
 
-def test_the_entry_is_the_entry_whether_it_is_ready_or_leads():
+def test_the_endpoint_is_used_regardless_of_readiness_and_leader():
     board = TargetBoard()
     board.publish(B, (B, C), (A, B, C))
-    assert {board.current.for_entry(user) for user in range(4)} == {A}
+    assert {board.current.for_endpoint(user) for user in range(4)} == {A}
 
 
 def test_followers_are_all_but_the_leader_and_move_with_it():

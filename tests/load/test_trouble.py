@@ -21,7 +21,7 @@ class Listener(Book):
 @pytest.mark.heavy
 @pytest.mark.parametrize("workers", [0, 1])
 @pytest.mark.parametrize(("write_share", "target"), [(1.0, Target.LEADER), (0.0, Target.ANY)])
-def test_a_failed_request_is_reported_but_not_each(engine, server, workers, write_share, target):
+def test_reports_of_failed_requests_are_rate_limited(engine, server, workers, write_share, target):
     server.control(mode="no_leader")
     engine.set_targets(server.url, (server.url,))
     listener = Listener()
@@ -42,7 +42,7 @@ def test_a_request_without_an_answer_is_reported_while_it_waits(engine, server, 
     assert set(listener.troubles) == {"a request is stalled"}
 
 
-def test_all_well_is_no_trouble_nor_is_a_wrong_key(engine, server):
+def test_successes_and_a_wrong_key_are_not_reported_as_trouble(engine, server):
     engine.set_targets(server.url, (server.url,))
     listener = Listener()
     run(engine, plan(users=2, seconds=0.3), observer=listener)

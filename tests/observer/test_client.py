@@ -14,10 +14,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.checks.recorder import HistoryRecorder
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.cluster.watch_mode import WatchPace
-from confman_tui.core.child_process.pipes import line_of
+from confman_tui.core.child_process.pipes import encode_message
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.shared_times import SharedWriteTimes
@@ -54,18 +54,18 @@ polls = st.builds(
 
 
 @given(polls)
-def test_a_poll_survives_its_way(poll):
+def test_a_poll_survives_serialization(poll):
     message = NodePolled(poll)
-    assert msgspec.json.decode(line_of(message), type=ToProgram) == message
+    assert msgspec.json.decode(encode_message(message), type=ToProgram) == message
 
 
 paces = st.builds(WatchPace, st.floats(0.01, 10), st.floats(0.01, 10), st.none() | st.floats(0, 10))
 
 
 @given(st.lists(texts, min_size=1, max_size=9), texts, paces, st.floats(-1e9, 2e9))
-def test_options_survive_their_way(nodes, key, pace, offset):
+def test_options_survive_serialization(nodes, key, pace, offset):
     options = ObserverOptions(tuple(nodes), key, pace, "abcdef", offset, 7)
-    line = line_of(options)
+    line = encode_message(options)
     assert line.count(b"\n") == 1
     assert msgspec.json.decode(line, type=ObserverOptions) == options
 
@@ -75,9 +75,9 @@ def test_options_do_not_show_the_key():
     assert "swordfish" not in repr(options)
 
 
-def test_a_digest_of_64_bits_survives_its_way():
+def test_a_64_bit_digest_survives_serialization():
     ended = OperationEnded(put("n", "k", 2**64 - 1, 1.0, 2.0, "u", WriteOutcome.UNKNOWN))
-    assert msgspec.json.decode(line_of(ended), type=ToProgram) == ended
+    assert msgspec.json.decode(encode_message(ended), type=ToProgram) == ended
 
 
 @pytest.mark.parametrize(
@@ -88,7 +88,7 @@ def test_unknown_messages_to_the_observer_are_refused(line):
         msgspec.json.decode(line, type=ToObserver)
 
 
-async def test_a_change_goes_at_once_and_takes_along_what_waited():
+async def test_a_change_flushes_the_outbox_at_once():
     sent: list[tuple[object, ...]] = []
     outbox = Outbox(lambda *messages: sent.append(messages))
     first, second, third = (OperationEnded(put("n", key, 1, 1.0, 2.0, "u", WriteOutcome.UNKNOWN)) for key in "abc")
@@ -130,7 +130,7 @@ async def watching(nodes, probe_s=0.03):
     finally:
         await watched.observer.stop()
         # the cluster is shared with other tests
-        async with ConfmanClient(ADMIN, nodes=nodes) as client:
+        async with ClusterClient(ADMIN, nodes=nodes) as client:
             for entry in await client.list_entries(nodes[0], PROBE_NAMESPACE):
                 await client.delete_entry(nodes[0], PROBE_NAMESPACE, entry.key)
 
@@ -147,15 +147,15 @@ async def test_it_polls_and_probes_and_the_writes_are_there(demo):
         assert {poll.kind for poll in watched.polls} <= {PollKind.ANSWER, PollKind.TIMEOUT}
         assert all(before < poll.sent <= poll.answered < now() for poll in watched.polls)
         assert watched.book.stream.last_started is None, "nobody allowed it to write yet"
-        watched.observer.book(True)
+        watched.observer.set_write_logging(True)
         watched.observer.start_probe()
         await until(lambda: len(keys_of(watched.book)) >= 5)
         await watched.observer.stop_probe()
         keys = keys_of(watched.book)
         assert len(set(keys)) == len(keys)
-        assert all(watched.observer.is_spent_key(key) for key in keys)
+        assert all(watched.observer.is_retired_probe_key(key) for key in keys)
         assert watched.book.log.outcomes()[0] == len(keys)
-        async with ConfmanClient(ADMIN, nodes=demo.urls) as client:
+        async with ClusterClient(ADMIN, nodes=demo.urls) as client:
             kept = {entry.key for entry in await client.list_entries(demo.urls[0], PROBE_NAMESPACE)}
         assert kept >= set(keys)
         at_rest = watched.book.stream.last_started
@@ -174,12 +174,12 @@ async def test_a_write_of_an_earlier_run_that_is_reported_late_is_not_booked_in_
             OperationEnded(put(PROBE_NAMESPACE, key, 1, started, started + 0.001, "n", outcome))
         )
 
-    watched.observer.book(True)
+    watched.observer.set_write_logging(True)
     ended("key-first", now())
-    watched.observer.book(False)
+    watched.observer.set_write_logging(False)
     sent = now()
     watched.book.take_log()
-    watched.observer.book(True)
+    watched.observer.set_write_logging(True)
     ended("key-late", sent)
     ended("key-second", now())
     assert keys_of(watched.book) == ["key-second"]
@@ -208,7 +208,7 @@ async def test_a_write_of_the_load_keeps_the_probe_quiet(demo):
 @pytest.mark.heavy
 async def test_an_observer_that_is_killed_is_replaced_and_goes_on_with_other_keys(demo):
     async with watching(demo.urls) as watched:
-        watched.observer.book(True)
+        watched.observer.set_write_logging(True)
         watched.observer.start_probe()
         await until(lambda: len(keys_of(watched.book)) >= 2)
         pid = watched.observer.pid
@@ -220,7 +220,7 @@ async def test_an_observer_that_is_killed_is_replaced_and_goes_on_with_other_key
         await until(lambda: len(watched.polls) > polled and set(keys_of(watched.book)) > first)
         keys = keys_of(watched.book)
         assert len(set(keys)) == len(keys)
-        assert all(watched.observer.is_spent_key(key) for key in keys)
+        assert all(watched.observer.is_retired_probe_key(key) for key in keys)
         assert watched.troubles == ["the polling process ended (it was killed by SIGKILL) and is being restarted"]
 
 
@@ -246,7 +246,7 @@ async def test_its_process_hides_the_key_and_ends_with_it(demo, monkeypatch):
         ),
     ],
 )
-async def test_one_that_does_not_begin_is_reported_in_a_sentence(command, words):
+async def test_an_observer_that_fails_to_start_is_reported(command, words):
     watched = Watched(("http://127.0.0.1:1",), 0.1, command)
     with pytest.raises(ClusterError, match=words):
         await watched.observer.start()
@@ -282,7 +282,7 @@ def test_it_ends_when_the_program_is_killed():
     assert gone == [child]
 
 
-def test_times_are_seen_by_who_shares_them():
+def test_shared_write_times_are_visible_to_both_sides():
     stamp = SharedWriteTimes()
     other = SharedWriteTimes(os.dup(stamp.descriptor))
     assert (other.started, other.acknowledged, other.acknowledged_start) == (0.0, 0.0, 0.0)

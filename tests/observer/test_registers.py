@@ -6,7 +6,7 @@ from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.core.clock import now
 from confman_tui.history.operation import Kind
 from confman_tui.observer.messages import ObserverOptions
-from confman_tui.observer.registers import ReportedRegisters
+from confman_tui.observer.registers import RegisterWorkloads
 from confman_tui.observer.reports import Outbox
 from tests.support.keys import ADMIN
 from tests.support.odd_servers import answering, http
@@ -20,7 +20,7 @@ async def test_a_redirect_to_the_name_that_the_leader_calls_itself_is_followed()
         async with answering(http(307, "", there)) as follower:
             nodes = (follower.url, leader.url)
             options = ObserverOptions(nodes, ADMIN, WatchPace(), "run", 0.0, -1)
-            registers = ReportedRegisters(
+            registers = RegisterWorkloads(
                 options,
                 lambda: nodes[:1],
                 Outbox(lambda *messages: [ended.put_nowait(message) for message in messages]),

@@ -39,12 +39,12 @@ class Watched:
             while not condition():  # noqa: ASYNC110 - what is waited for happens in another process
                 await asyncio.sleep(0.005)
 
-    async def stretch(self, polls, *, alert):
+    async def requests(self, polls, *, alert):
         """A stretch of the mode asked for in which each node was polled that often: the times of each node's polls and
         of all writes, as the nodes saw them. On a busy machine a late answer may end a calm stretch: then the next."""
         async with asyncio.timeout(DEADLINE_S):
             while True:
-                await self.until(lambda: bool(self.modes) and self.observer.alert == alert)
+                await self.until(lambda: bool(self.modes) and self.observer.polling_fast == alert)
                 await self._polled(2)  # what was on its way when it began
                 modes = len(self.modes)
                 polled, begun = [len(node.polls) for node in self.cluster.nodes], time.monotonic()
@@ -83,10 +83,10 @@ def mean_gap(times):
 @pytest.mark.heavy
 async def test_calm_beside_reads_it_polls_each_node_four_times_a_second_and_writes_nothing():
     async with watching() as watched:
-        watched.observer.book(True)
-        await watched.stretch(2, alert=False)
+        watched.observer.set_write_logging(True)
+        await watched.requests(2, alert=False)
         before = [node.connections for node in watched.cluster.nodes]
-        polls, writes = await watched.stretch(8, alert=False)
+        polls, writes = await watched.requests(8, alert=False)
         assert writes == []
         for times in polls:
             assert mean_gap(times) > 0.24
@@ -94,9 +94,9 @@ async def test_calm_beside_reads_it_polls_each_node_four_times_a_second_and_writ
             assert [node.connections for node in watched.cluster.nodes] == before, "one kept connection each"
 
 
-async def test_calm_and_idle_it_writes_once_a_second():
+async def test_slow_polling_without_load_probes_once_a_second():
     async with watching() as watched:
-        _, writes = await watched.stretch(13, alert=False)
+        _, writes = await watched.requests(13, alert=False)
         assert len(writes) >= 3
         assert mean_gap(writes) > 0.9
 
@@ -104,12 +104,12 @@ async def test_calm_and_idle_it_writes_once_a_second():
 @pytest.mark.slow
 async def test_alert_it_polls_and_writes_twenty_times_a_second_until_writes_are_acknowledged():
     async with watching() as watched:
-        watched.observer.book(True)
-        await watched.stretch(2, alert=False)
+        watched.observer.set_write_logging(True)
+        await watched.requests(2, alert=False)
         for node in watched.cluster.nodes:
             node.refuses_writes = True
-        watched.observer.sign("somebody is about to pull a plug")
-        polls, writes = await watched.stretch(25, alert=True)
+        watched.observer.poll_faster("somebody is about to pull a plug")
+        polls, writes = await watched.requests(25, alert=True)
         assert watched.modes[-1] == (True, "somebody is about to pull a plug")
         for times in polls:
             assert mean_gap(times) > 0.045
@@ -118,15 +118,15 @@ async def test_alert_it_polls_and_writes_twenty_times_a_second_until_writes_are_
         for node in watched.cluster.nodes:
             node.refuses_writes = False
         begun = time.monotonic()
-        await watched.until(lambda: not watched.observer.alert)
+        await watched.until(lambda: not watched.observer.polling_fast)
         assert time.monotonic() - begun > 2.9, "three seconds after all is well"
-        assert (await watched.stretch(3, alert=False))[1] == []
+        assert (await watched.requests(3, alert=False))[1] == []
 
 
-async def test_alert_beside_writes_that_are_acknowledged_it_writes_nothing():
+async def test_fast_polling_does_not_probe_while_load_writes_succeed():
     async with watching() as watched:
-        watched.observer.book(True)
-        await watched.stretch(2, alert=False)
+        watched.observer.set_write_logging(True)
+        await watched.requests(2, alert=False)
 
         starts: list[float] = []
 
@@ -135,22 +135,22 @@ async def test_alert_beside_writes_that_are_acknowledged_it_writes_nothing():
                 starts.append(now())
                 watched.times.set_started(starts[-1])
                 watched.times.set_acknowledged(now(), now() - 0.001)
-                watched.observer.sign("a fault is about to be injected")
+                watched.observer.poll_faster("a fault is about to be injected")
                 await asyncio.sleep(0.002)
 
         writing = asyncio.create_task(load())
         try:
-            _, writes = await watched.stretch(15, alert=True)
+            _, writes = await watched.requests(15, alert=True)
         finally:
             writing.cancel()
         assert len(writes) <= 1 + turns_of_the_probe(starts, 0.05), "at most the one that was on its way"
 
 
-async def test_alert_beside_writes_that_all_fail_it_writes_itself():
+async def test_fast_polling_probes_while_load_writes_fail():
     """Users that try a dead leader again and again do not show when another one serves."""
     async with watching() as watched:
-        watched.observer.book(True)
-        await watched.stretch(2, alert=False)
+        watched.observer.set_write_logging(True)
+        await watched.requests(2, alert=False)
 
         async def load():
             while True:
@@ -159,8 +159,8 @@ async def test_alert_beside_writes_that_all_fail_it_writes_itself():
 
         writing = asyncio.create_task(load())
         try:
-            watched.observer.sign("a request failed: refused")
-            _, writes = await watched.stretch(20, alert=True)
+            watched.observer.poll_faster("a request failed: refused")
+            _, writes = await watched.requests(20, alert=True)
         finally:
             writing.cancel()
         assert len(writes) >= 5
@@ -176,10 +176,10 @@ async def test_alert_beside_writes_that_all_fail_it_writes_itself():
         (lambda cluster: setattr(cluster.nodes[0], "leads", False), "follower"),
     ],
 )
-async def test_the_first_sign_in_a_poll_is_enough(change, words):
+async def test_one_suspicious_poll_starts_fast_polling(change, words):
     async with watching() as watched:
-        watched.observer.book(True)
-        await watched.stretch(2, alert=False)
+        watched.observer.set_write_logging(True)
+        await watched.requests(2, alert=False)
         seen = len(watched.modes)
         change(watched.cluster)
         await watched.until(lambda: any(alert and words in reason for alert, reason in watched.modes[seen:]))
@@ -188,12 +188,12 @@ async def test_the_first_sign_in_a_poll_is_enough(change, words):
 @pytest.mark.heavy
 async def test_switched_off_it_never_writes_and_an_explicit_interval_always_holds():
     async with watching(WatchPace(probe_s=0.0)) as watched:
-        watched.observer.sign("trouble")
-        await watched.stretch(12, alert=True)
-        await watched.stretch(2, alert=False)
+        watched.observer.poll_faster("trouble")
+        await watched.requests(12, alert=True)
+        await watched.requests(2, alert=False)
         assert watched.cluster.writes == 0
     async with watching(WatchPace(probe_s=0.1)) as watched:
-        watched.observer.book(True)
-        _, writes = await watched.stretch(5, alert=False)
+        watched.observer.set_write_logging(True)
+        _, writes = await watched.requests(5, alert=False)
         assert len(writes) >= 5
         assert mean_gap(writes) > 0.095

@@ -5,9 +5,9 @@ from itertools import pairwise
 
 import pytest
 
-from confman_tui.clients.bounds import METRICS_BYTES
+from confman_tui.clients.bounds import MAX_METRICS_BYTES
 from confman_tui.clients.metrics.activity import NodeScrape
-from confman_tui.observer.scraper import ALERT_S, CALM_S, WITHOUT_METRICS_S, Scraper
+from confman_tui.observer.scraper import FAST_INTERVAL_S, NO_METRICS_INTERVAL_S, SLOW_INTERVAL_S, Scraper
 from confman_tui.systems import CONFMAN
 from tests.support.node_metrics import recorded
 from tests.support.odd_servers import answering, free_port, http
@@ -24,13 +24,13 @@ async def polling(url, seconds, poll_s, *, alert=False, nodes=1):
     scraper = Scraper(urls, reports.append, clock=loop.time, tls=None, metrics=CONFMAN.metrics)
     for _ in range(round(seconds / poll_s)):
         for one in urls:
-            scraper.polled(one, poll_s, alert)
+            scraper.on_poll(one, poll_s, alert)
         await asyncio.sleep(poll_s)
     await scraper.stop()
     return reports
 
 
-@pytest.mark.parametrize(("alert", "every", "poll_s"), [(False, CALM_S, 0.5), (True, ALERT_S, 0.1)])
+@pytest.mark.parametrize(("alert", "every", "poll_s"), [(False, SLOW_INTERVAL_S, 0.5), (True, FAST_INTERVAL_S, 0.1)])
 def test_each_node_is_asked_on_time_between_its_polls_and_alone(alert, every, poll_s):
     async def main():
         began = asyncio.get_running_loop().time()
@@ -54,16 +54,16 @@ def test_each_node_is_asked_on_time_between_its_polls_and_alone(alert, every, po
 @pytest.mark.parametrize(
     ("answer", "words", "again"),
     [
-        (http(404), "answers 404 at /metrics", WITHOUT_METRICS_S),
-        (http(307, b"", "Location: http://127.0.0.1:1/metrics"), "answers 307 at /metrics", WITHOUT_METRICS_S),
-        (http(200, b"<html>"), "not Prometheus' text format", WITHOUT_METRICS_S),
+        (http(404), "answers 404 at /metrics", NO_METRICS_INTERVAL_S),
+        (http(307, b"", "Location: http://127.0.0.1:1/metrics"), "answers 307 at /metrics", NO_METRICS_INTERVAL_S),
+        (http(200, b"<html>"), "not Prometheus' text format", NO_METRICS_INTERVAL_S),
         (
             http(200, b"x", "Content-Encoding: gzip"),
             "sent an unrequested compressed response (gzip)",
-            WITHOUT_METRICS_S,
+            NO_METRICS_INTERVAL_S,
         ),
-        (http(200, b"#" * (METRICS_BYTES + 1)), "answers with more than 1 MB at /metrics", WITHOUT_METRICS_S),
-        (lambda request: None, "timed out", CALM_S),
+        (http(200, b"#" * (MAX_METRICS_BYTES + 1)), "answers with more than 1 MB at /metrics", NO_METRICS_INTERVAL_S),
+        (lambda request: None, "timed out", SLOW_INTERVAL_S),
     ],
     ids=["missing", "redirect", "other text", "compressed", "too large", "silent"],
 )

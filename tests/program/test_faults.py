@@ -7,11 +7,11 @@ import threading
 import psutil
 import pytest
 
-from confman_tui.results.account import Kind, account_of, outage_words
+from confman_tui.results.account import IncidentKind, incidents_of, outage_text
 from confman_tui.results.reports.building import report_of
 from confman_tui.results.reports.sources import data_of
 from confman_tui.results.store.run_store import RunStore
-from confman_tui.tui.kept_runs.course import course
+from confman_tui.tui.kept_runs.course import load_graph_data
 from tests.support.program import HEADLESS_DEMO, StartedProgram, run
 from tests.support.ready_cluster import ready_cluster
 from tests.support.waiting import wait_for
@@ -55,7 +55,7 @@ def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path):
     [held] = RunStore(tmp_path / "results").runs()
     data = data_of(RunStore(tmp_path / "results").find(held.id))
     assert data.result is not None
-    outages, faults = data.result.outages, [one for one in account_of(data.result) if one.kind is Kind.FAULT]
+    outages, faults = data.result.outages, [one for one in incidents_of(data.result) if one.kind is IncidentKind.FAULT]
     assert [one.fault.kind for one in outages if one.fault is not None] == ["kill", "pause"]
     report = (tmp_path / "results" / "runs" / held.id / "report.md").read_text()
     story = report_of(data).story
@@ -66,14 +66,14 @@ def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path):
         length = f"{outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
         assert f"write downtime {length}; {fault.text}" in report
         assert f"write downtime {length}; {fault.text}" in " ".join(done.stdout.split())
-    shown = course(RunStore(tmp_path / "results").find(held.id), data.result, threading.Event()).history
+    shown = load_graph_data(RunStore(tmp_path / "results").find(held.id), data.result, threading.Event()).history
     for outage in outages:
         under_cursor = shown.moment(outage.start + 0.05, outage.end + 1).outage
-        assert outage_words(under_cursor) == outage_words(outage)
+        assert outage_text(under_cursor) == outage_text(outage)
         assert under_cursor.start == pytest.approx(outage.start, abs=0.001)
     # the events of the run say the same as its result
-    again = data.account.outages(data.result.outcome.started, data.result.outcome.ended)
-    assert [outage_words(one) for one in again] == [outage_words(one) for one in outages]
+    again = data.run_timeline.outages(data.result.outcome.started, data.result.outcome.ended)
+    assert [outage_text(one) for one in again] == [outage_text(one) for one in outages]
 
 
 @pytest.mark.slow

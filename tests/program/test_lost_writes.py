@@ -48,7 +48,7 @@ class Lies:
                 return "refuse"
             case "late phantom":
                 assert isinstance(trio, Whole)
-                trio.hide(namespace, key, value)
+                trio.redact(namespace, key, value)
                 return "refuse"
             case "recovered":
                 return "unknown"

@@ -8,7 +8,7 @@ import sys
 from hdrh.histogram import HdrHistogram
 from hdrh.log import HistogramLogReader
 
-from confman_tui.load.histogram import DIGITS, HIGHEST_US, LOWEST_US
+from confman_tui.load.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
 from confman_tui.results.store.commands import run_runs
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.session.event_log.event_reader import EventsReader
@@ -60,7 +60,7 @@ def test_the_files_of_a_killed_run_stay_readable_and_are_marked(tmp_path):
     assert (one.complete, one.scenario, one.users) == (False, "write-1u", 1)
     killed = store.find(one.id)
     assert seconds_in(killed.path("timeline.csv")) >= 2
-    reader = HistogramLogReader(str(killed.path("write.hlog")), HdrHistogram(LOWEST_US, HIGHEST_US, DIGITS))
+    reader = HistogramLogReader(str(killed.path("write.hlog")), HdrHistogram(LOWEST_US, HIGHEST_US, SIGNIFICANT_DIGITS))
     assert reader.get_next_interval_histogram().total_count > 0
     reader.close()
     assert any(isinstance(event, SampleRecorded) for _, event in EventsReader(killed.path(EVENTS)))

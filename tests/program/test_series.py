@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import EXIT_INTERRUPTED, UsageError
 from confman_tui.session.events import (
     SampleRecorded,
@@ -50,7 +50,7 @@ async def benchmark(node, home, **changes):
 
 
 async def count_entries(node):
-    client = ConfmanClient(ADMIN, nodes=node.urls)
+    client = ClusterClient(ADMIN, nodes=node.urls)
     try:
         return await client.count_entries(node.urls[0])
     finally:
@@ -93,7 +93,7 @@ async def test_a_series_of_payloads_reads_values_of_that_size(node, tmp_path):
         session,
         recorded,
     ):
-        client = ConfmanClient(ADMIN, nodes=node.urls)
+        client = ClusterClient(ADMIN, nodes=node.urls)
         try:
             waiting: list[asyncio.Task[None]] = []
 
@@ -152,7 +152,7 @@ async def test_a_sweep_measures_at_each_size_and_leaves_the_data_as_it_was(node,
 
 async def test_a_sweep_on_a_cluster_with_leftovers_reads_and_writes_at_the_same_size(node, tmp_path):
     """Its own cleaning before the writes took away what it had counted before the reads."""
-    client = ConfmanClient(ADMIN, nodes=node.urls)
+    client = ClusterClient(ADMIN, nodes=node.urls)
     try:
         for number in range(60):
             await client.put_entry(node.urls[0], "bench-small-000", f"left-{number}", "x")

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.core.errors import EXIT_INTERRUPTED
-from confman_tui.core.signals import ENDING
+from confman_tui.core.signals import EXIT_SIGNALS
 from confman_tui.settings.worker_token import VARIABLE
 from tests.support.confman_server import Server
 from tests.support.odd_servers import free_port
@@ -48,7 +48,7 @@ def test_before_a_front_end_stands_and_after_it_has_ended(where, tmp_path):
     folder.mkdir()
     (folder / module).write_text(STUCK.format(mark=str(mark)) + then)
     variables = environment(tmp_path, PYTHONPATH=os.pathsep.join([str(folder), os.environ.get("PYTHONPATH", "")]))
-    for number in ENDING if where == "before" else [signal.SIGTERM]:
+    for number in EXIT_SIGNALS if where == "before" else [signal.SIGTERM]:
         mark.unlink(missing_ok=True)
         program = subprocess.Popen(
             [*PROGRAM, "--version"], env=variables, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True

@@ -19,7 +19,7 @@ def session_cluster() -> Iterator[RealCluster]:
     cluster = RealCluster(named_program())
     try:
         cluster.start()
-        cluster.warm(writes=150)
+        cluster.warmup_over(writes=150)
         yield cluster
     finally:
         cluster.stop()
@@ -46,6 +46,6 @@ def young_cluster(session_cluster: RealCluster) -> Iterator[RealCluster]:
     machine is not restored", and never comes back.
     """
     session_cluster.start()
-    session_cluster.warm(writes=10)
+    session_cluster.warmup_over(writes=10)
     yield session_cluster
     _left_clean(session_cluster)

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.load.locust_setup import prepare
+from confman_tui.load.locust_setup import prepare_locust
 from confman_tui.session.events import Phase
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import resolve
@@ -36,7 +36,7 @@ async def test_an_election_is_seen_on_cards_and_timeline(young_cluster, tmp_path
     for kind in ("CONFIG_HOME", "STATE_HOME", "CACHE_HOME", "RUNTIME_DIR"):
         monkeypatch.setenv(f"XDG_{kind}", str(tmp_path / kind.lower()))
     before = young_cluster.wait_agreed()
-    prepare()
+    prepare_locust()
     said = {"nodes": ",".join(NODES), "output-dir": str(tmp_path / "results"), "wait": "60s"}
     settings = resolve("bench", said, {}, tmp_path / "no-config.toml", None).settings
     session = SessionThread(settings, make_demo)

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind, WriteWindow
-from confman_tui.results.account import Account, Kind, account_of, outage_words
+from confman_tui.results.account import IncidentKind, RunTimeline, incidents_of, outage_text
 from confman_tui.results.cluster_events import ElectionMeasured, FaultCaused, WindowClosed, WritesAcknowledged
 from confman_tui.results.model import RunFault
 from tests.support.result_samples import NODES, START, election, node_return, result
@@ -16,10 +16,10 @@ PAUSE = Fault(FaultKind.PAUSE, NODES[1], START + 9, "schedule")
 
 def outages(*events, until=15.0):
     """(seconds from the start, words) of each outage that follows from these events."""
-    account = Account()
+    account = RunTimeline()
     for event in events:
-        account.take(event)
-    return [(round(one.start - START, 2), outage_words(one)) for one in account.outages(START, START + until)]
+        account.add_event(event)
+    return [(round(one.start - START, 2), outage_text(one)) for one in account.outages(START, START + until)]
 
 
 def window(start, end):
@@ -42,7 +42,7 @@ def test_each_outage_has_its_own_cause():
 
 
 @pytest.mark.parametrize("closed", [False, True], ids=["it lasts", "it ends after the run"])
-def test_one_that_lasts_at_the_end_counts_once(closed):
+def test_an_outage_open_at_the_end_counts_once(closed):
     still = WritesAcknowledged((), START + 14.9, WriteWindow(START + 10, None, 0.01))
     found = outages(window(2, 3), still, *([window(10, 16)] if closed else []), window(20, 21))
     words = "6.00 ± 0.02 s" if closed else "5.00 ± 0.01 s, until the end of the run"
@@ -55,31 +55,31 @@ def test_the_account_is_in_order_and_names_nodes_as_asked():
         RunFault(FaultKind.MUTE, "", 1.0, "schedule", not_done="no node leads"),
     )
     held = replace(result(), faults=faults, returns=(node_return(),))
-    found = account_of(held, lambda node: f":{(node or '?')[-4:]}")
+    found = incidents_of(held, lambda node: f":{(node or '?')[-4:]}")
     assert [(round(one.at - START, 2), one.kind) for one in found] == [
-        (1.0, Kind.FAULT),
-        (4.98, Kind.OUTAGE),
-        (5.0, Kind.FAULT),
-        (5.12, Kind.LOST),
-        (6.43, Kind.ELECTION),
-        (9.11, Kind.RETURN),
+        (1.0, IncidentKind.FAULT),
+        (4.98, IncidentKind.OUTAGE),
+        (5.0, IncidentKind.FAULT),
+        (5.12, IncidentKind.LOST),
+        (6.43, IncidentKind.ELECTION),
+        (9.11, IncidentKind.RETURN),
     ]
     assert found[0].text == "mute a node (schedule) was not possible: no node leads"
     assert found[4].text == ":6200 elected in term 7 after 1.43 s; kill :6100 (drill)"
 
 
-def test_one_that_writes_ended_and_nothing_confirmed_was_none():
+def test_an_outage_whose_end_is_never_confirmed_is_dropped():
     feared = WritesAcknowledged((), START + 2.4, WriteWindow(START + 2, None, 0.01))
     assert outages(feared, *(WritesAcknowledged(((START + at, 5),), START + at + 0.2) for at in (2.3, 3.5))) == []
 
 
-def test_one_in_which_the_attempts_ceased_counts_as_far_as_it_was_seen():
+def test_an_outage_counts_until_write_attempts_ceased():
     seen = (WritesAcknowledged((), START + 3, WriteWindow(START + 2, None, 0.01)), WritesAcknowledged((), START + 8))
     assert outages(*seen) == [(2.0, "write downtime 6.00 ± 0.01 s")]
     assert outages(*seen, until=5) == [(2.0, "write downtime 3.00 ± 0.01 s, until the end of the run")]
     assert outages(*seen, window(2, 12)) == [(2.0, "write downtime 10.00 ± 0.02 s")], "a write hung all the time"
 
 
-def test_one_in_which_this_program_stood_still_is_not_the_clusters():
+def test_an_outage_during_our_own_stall_is_not_blamed_on_the_cluster():
     ((_, words),) = outages(WindowClosed(WriteWindow(START + 2, START + 5, 0.02, stood_still_s=2.6)))
     assert words.endswith("this program was stalled")

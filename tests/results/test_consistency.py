@@ -22,7 +22,7 @@ from confman_tui.results.store.manifest import manifest_from
 from confman_tui.results.tables.drill_table import drill_table, rounds_table
 from confman_tui.results.tables.election_words import election_lines
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.verdict import label_of, word_of
+from confman_tui.results.verdict import label_of, short_reason
 from confman_tui.session.running.drill_rules import DrillPlan, drill_verdict
 from tests.support import result_samples as samples
 
@@ -119,13 +119,13 @@ def test_a_drill(tmp_path_factory, drawn):
 
 
 def test_a_reason_does_not_depend_on_its_exit_code():
-    assert {word_of(ExitReason(code, "the disk is full: /results")) for code in EXIT_CODES} == {"the disk is full"}
+    assert {short_reason(ExitReason(code, "the disk is full: /results")) for code in EXIT_CODES} == {"the disk is full"}
 
 
 def test_the_reasons_that_0_2_0_derived_from_exit_codes_are_corrected():
-    assert word_of(ExitReason(1, "drill: no round could be judged", "no request succeeded")) == "no round checked"
+    assert short_reason(ExitReason(1, "drill: no round could be judged", "no request succeeded")) == "no round checked"
     gone = ExitReason(4, "drill: http://a:1 did not come back: refused for 30 s", "unavailable too long")
-    assert word_of(gone) == "node did not come back"
+    assert short_reason(gone) == "node did not come back"
     figures = {"verdict": "no request succeeded", "reasons": ["no request succeeded", "generator-bound"]}
     manifest = manifest_from({"id": "a", "kind": "drill", "started": 0.0, "figures": figures})
     assert manifest.figures.reasons == ("no round checked", "generator-bound")

@@ -13,7 +13,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.results.files.drill_files import drill_document, read_drill, save_drill
 from confman_tui.results.model import DrillEnded, DrillRound
 from confman_tui.results.statistics.drill_rounds import distribution
-from confman_tui.results.tables.drill_table import drill_table, returns_table
+from confman_tui.results.tables.drill_table import drill_table, recovery_table
 from tests.support import result_samples
 
 
@@ -68,7 +68,7 @@ def test_the_drills_document_has_the_names_that_were_agreed():
     assert json.loads(json.dumps(document, allow_nan=False)) == document
 
 
-def test_the_cost_of_a_return_is_in_the_table_and_in_the_files(tmp_path):
+def test_the_cost_of_a_recovery_is_in_the_table_and_the_files(tmp_path):
     drill = _drill()
     steps = result_samples.node_return(caught_up_s=None, dip_s=0.0, dip_share=None, writes_failed=0, election_s=None)
     rounds = (replace(drill.rounds[0], back=result_samples.node_return()), replace(drill.rounds[1], back=steps))
@@ -76,7 +76,7 @@ def test_the_cost_of_a_return_is_in_the_table_and_in_the_files(tmp_path):
     ended = replace(drill, rounds=(*rounds, drill.rounds[2]), availability=(away,))
     said = "127.0.0.1:6200 served no reads for 5.2 s while others did (2 times; by reads and polls)"
     assert said in drill_table(ended)
-    assert returns_table(ended.rounds).lines() == [
+    assert recovery_table(ended.rounds).lines() == [
         "round  recovery of     responded  followed  caught up           dip  failed",
         "1      127.0.0.1:6100       0.02      0.05       0.25  1.40 at 62 %       3",
         "2      127.0.0.1:6100       0.02      0.05          -          none       0",
@@ -95,7 +95,7 @@ def test_the_cost_of_a_return_is_in_the_table_and_in_the_files(tmp_path):
     assert [one.back for one in read_drill(document).rounds] == [None] * 3, "as early versions wrote it"
 
 
-def test_an_unjudged_round_never_counts():
+def test_an_inconclusive_round_never_counts():
     election = result_samples.election(without_writes_s=0.01)
     ended = DrillEnded((DrillRound(1, 1, election.fault, False, "no steady state", election),), None, "Nothing judged.")
     assert drill_document(ended)["spread"]["without_writes_s"]["min"] is None

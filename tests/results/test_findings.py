@@ -4,10 +4,10 @@ import pytest
 
 from confman_tui.checks.reads import finding as reads
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.history.finding import Bar, Evidence, Finding, Status
+from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.reports.writing import report_text
-from confman_tui.results.statistics.repeats import combined
+from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.verdict import verdict_of
@@ -21,7 +21,7 @@ MARKUP = "<img src=x>"
 @pytest.mark.parametrize(("status", "code"), [("passed", 0), ("warning", 0), ("inconclusive", 11), ("failed", 5)])
 def test_an_unknown_check_reaches_verdict_summary_and_reports(tmp_path, status, code):
     evidence = Evidence((MARKUP,), (Bar(MARKUP, START, START, MARKUP, violation=True),))
-    kept(tmp_path, result=result(findings=(Finding("locks", Status(status), "2 holders", evidence=evidence),)))
+    kept(tmp_path, result=result(findings=(Finding("locks", FindingStatus(status), "2 holders", evidence=evidence),)))
     store = RunStore(tmp_path)
     run = store.find("latest")
     assert verdict_of(run.result()).exit_code == code
@@ -34,8 +34,10 @@ def test_an_unknown_check_reaches_verdict_summary_and_reports(tmp_path, status, 
 
 
 def test_a_good_repeat_hides_no_bad_one():
-    bad, good = (result(findings=(Finding("locks", status, ""),)) for status in (Status.FAILED, Status.PASSED))
-    assert verdict_of(combined(bad, good)).exit_code == 5
+    bad, good = (
+        result(findings=(Finding("locks", status, ""),)) for status in (FindingStatus.FAILED, FindingStatus.PASSED)
+    )
+    assert verdict_of(merge_repeats(bad, good)).exit_code == 5
     unchecked, checked = result(verification=Verification(refused=9)), result(verification=Verification(9, checked=9))
     assert "inconclusive" in finding_lines([unchecked, checked])[0]
 
@@ -57,6 +59,6 @@ def test_a_stale_read_comes_with_the_writes_that_make_it_stale():
 
 
 def test_reads_beyond_the_limit_leave_the_check_undecided(monkeypatch):
-    monkeypatch.setattr(reads, "MOST_READS", 25)
-    assert reads.check_reads(history(*[3] * 25))[1].status is Status.PASSED
+    monkeypatch.setattr(reads, "MAX_CHECKED_READS", 25)
+    assert reads.check_reads(history(*[3] * 25))[1].status is FindingStatus.PASSED
     assert reads.check_reads(history(*[3] * 25, 1))[1].summary.startswith("undecided")

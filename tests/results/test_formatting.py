@@ -10,11 +10,11 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.checks.reads.judgement import Promise, ReadsVerdict, StaleRead
+from confman_tui.checks.reads.judgement import ReadGuarantee, ReadsVerdict, StaleRead
 from confman_tui.results import formatting
 from confman_tui.results.files.election_files import write_elections
 from confman_tui.results.files.reads_files import write_reads
-from confman_tui.results.files.return_files import write_returns
+from confman_tui.results.files.return_files import write_recoveries
 from confman_tui.results.files.timeline_csv import TimelineWriter
 from tests.support import result_samples
 
@@ -78,14 +78,14 @@ def test_a_column_keeps_its_offset_when_the_clocks_change(tmp_path):
     with zone("Europe/Berlin"):
         writer = TimelineWriter(tmp_path / "timeline.csv", result_samples.NODES)
         for at in moments:
-            writer.row(replace(result_samples.sample(0), start=at, end=at + 1))
-        broken = tuple(StaleRead("k", "a", result_samples.NODES[0], at, 1, 2, (Promise.FRESH,)) for at in moments)
+            writer.append_row(replace(result_samples.sample(0), start=at, end=at + 1))
+        broken = tuple(StaleRead("k", "a", result_samples.NODES[0], at, 1, 2, (ReadGuarantee.FRESH,)) for at in moments)
         returns = [result_samples.node_return(at=at) for at in moments]
         elections = [result_samples.election(origin=at) for at in moments]
         written = (
             writer.close(),
             write_reads(tmp_path, "small", "write-1u", ReadsVerdict(broken=broken)),
-            write_returns(tmp_path, "small", "write-1u", returns),
+            write_recoveries(tmp_path, "small", "write-1u", returns),
             write_elections(tmp_path, "small", "write-1u", elections),
         )
     for path in written:
@@ -113,7 +113,7 @@ def test_hostile_text_becomes_one_harmless_line():
 def test_infinite_and_undefined_values_are_not_written():
     assert formatting.rounded(math.nan) is None
     assert formatting.rounded(math.inf) is None
-    assert formatting.sensible(math.inf) == "-"
+    assert formatting.three_digits(math.inf) == "-"
 
 
 @settings(deadline=None)

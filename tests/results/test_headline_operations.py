@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.history.finding import Finding, Status
+from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.headline import headline
 from tests.support import result_samples
 
@@ -16,4 +16,6 @@ from tests.support import result_samples
     ],
 )
 def test_swaps_watches_and_leases_are_counted(check, metrics, words):
-    assert words in headline(result_samples.result(findings=(Finding(check, Status.PASSED, "", metrics=metrics),)))
+    assert words in headline(
+        result_samples.result(findings=(Finding(check, FindingStatus.PASSED, "", metrics=metrics),))
+    )

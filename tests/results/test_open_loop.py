@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.load.run_model import Uncorrected
+from confman_tui.load.run_model import UncorrectedLatencies
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
@@ -14,7 +14,7 @@ from confman_tui.results.model import RateChange
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
 
-ACTUAL = Uncorrected(1_010, 1_500, 2_140, 5_160, 13_000, 23_000, 27_800, "SElTVB==")
+ACTUAL = UncorrectedLatencies(1_010, 1_500, 2_140, 5_160, 13_000, 23_000, 27_800, "SElTVB==")
 
 
 def open_loop(**changes):
@@ -56,7 +56,7 @@ def test_a_closed_loop_has_no_such_fields():
 
 
 def test_a_run_without_any_success_is_still_an_open_loop():
-    nothing = Uncorrected(None, None, None, None, None, None, None, "")
+    nothing = UncorrectedLatencies(None, None, None, None, None, None, None, "")
     result = open_loop(outcome=result_samples.outcome(uncorrected=nothing, p50_us=None))
     document = scenario_document(result)
     assert document["uncorrected"]["p99_us"] is None

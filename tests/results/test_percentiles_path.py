@@ -63,10 +63,10 @@ def a_run(values):
             }
             second = SecondCounts(number - 1.0, float(number), by_node=nodes)
             sent = messages.encode(messages.SecondCounted(1, number, number == 3, second))
-            received = messages.from_worker(sent)
+            received = messages.decode_from_worker(sent)
             assert isinstance(received, messages.SecondCounted)
             merger.add(worker, number, received.counts, last=number == 3)
-        for whole in [*merger.due(float(number)), *(merger.rest() if number == 3 else [])]:
+        for whole in [*merger.pop_complete(float(number)), *(merger.pop_remaining() if number == 3 else [])]:
             sample = totals.add(whole)
             pooled = [us for counts in whole.by_operation().values() for us in Counter(counts.latencies).elements()]
             shown = (sample.p50_us, sample.p95_us, sample.p99_us, sample.max_us)

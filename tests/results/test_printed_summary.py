@@ -6,7 +6,7 @@ import pytest
 
 from confman_tui.cluster.watch_mode import WatchPace, WatchUse
 from confman_tui.core.errors import EXIT_NO_CLUSTER, ExitReason
-from confman_tui.history.finding import Evidence, Finding, Status
+from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.printed_summary import runs_summary
@@ -66,7 +66,7 @@ def test_one_failed_scenario_fails_all_and_is_named():
 
 
 def test_a_violation_comes_with_evidence():
-    revoked = Finding("leases", Status.FAILED, "3 revoked", evidence=Evidence(("first", "second", "third")))
+    revoked = Finding("leases", FindingStatus.FAILED, "3 revoked", evidence=Evidence(("first", "second", "third")))
     text = runs_summary(suite(findings=(revoked,)), (), verbose=False)
     assert "✗ leases of write-10u failed: 3 revoked\n  first\n  second\nfiles in " in text
 

@@ -1,23 +1,23 @@
 """Who led in which term."""
 
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.results.roles import LeaderChange, Roles
+from confman_tui.results.roles import LeadershipStart, Roles
 
 
 def roles_after(*serving):
     roles = Roles()
     for at, (node, term) in enumerate(serving):
-        roles.take(Fact(FactKind.LEADER_SERVING, float(at), node, term))
+        roles.update(Fact(FactKind.LEADER_SERVING, float(at), node, term))
     return roles
 
 
 def test_a_transfer_first_reported_with_the_old_term_is_one_change():
     roles = roles_after(("a", 2), ("b", 2), ("b", 3))
-    assert roles.changes(0, 9) == (LeaderChange(1.0, "b", 3),)
+    assert roles.changes(0, 9) == (LeadershipStart(1.0, "b", 3),)
     assert roles.leader_of == {2: "a", 3: "b"}
 
 
 def test_a_leader_that_wins_again_is_another_change():
     roles = roles_after(("a", 2), ("b", 3), ("b", 4), ("b", 4))
-    assert roles.changes(0, 9) == (LeaderChange(1.0, "b", 3), LeaderChange(2.0, "b", 4))
+    assert roles.changes(0, 9) == (LeadershipStart(1.0, "b", 3), LeadershipStart(2.0, "b", 4))
     assert roles.leader_of == {2: "a", 3: "b", 4: "b"}

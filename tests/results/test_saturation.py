@@ -6,22 +6,26 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.load.generator_use import GeneratorUse, Used
+from confman_tui.load.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.contents import results_only
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
-from confman_tui.results.files.timeline_csv import TimelineWriter, bound_mark
+from confman_tui.results.files.timeline_csv import TimelineWriter, generator_bound_mark
 from confman_tui.results.tables.model import WIDTH
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
 
 BOUND = GeneratorBound(12, "the load thread used 97 % of a core", "--workers 1 or more, or fewer users")
 USE = GeneratorUse(
-    gauges={"engine_cpu": Used(0.9512, 0.97), "hub_lag_ms": Used(1.25, 8.5), "in_flight": Used(9.5, 10)},
-    worker_cpu={"worker-1": Used(0.5, 0.75)},
-    node_cpu={result_samples.NODES[0]: Used(0.25, 0.5)},
+    gauges={
+        "engine_cpu": MeanAndMax(0.9512, 0.97),
+        "hub_lag_ms": MeanAndMax(1.25, 8.5),
+        "in_flight": MeanAndMax(9.5, 10),
+    },
+    worker_cpu={"worker-1": MeanAndMax(0.5, 0.75)},
+    node_cpu={result_samples.NODES[0]: MeanAndMax(0.25, 0.5)},
 )
 WATCHED = GeneratorSample(
     at=result_samples.START + 1,
@@ -38,11 +42,11 @@ WATCHED = GeneratorSample(
 def test_the_timeline_has_a_row_a_second_of_it(tmp_path):
     writer = TimelineWriter(tmp_path / "a.csv", result_samples.NODES)
     busy = result_samples.sample(0, worker_cpu={"worker-1": 0.5, "worker-2": 0.75}, worker_wait={"worker-1": 0.25})
-    writer.row(busy, result_samples.view(), [bound_mark(BOUND)], generator=WATCHED)
-    writer.row(
+    writer.append_row(busy, result_samples.view(), [generator_bound_mark(BOUND)], generator=WATCHED)
+    writer.append_row(
         result_samples.sample(1), generator=replace(WATCHED, machine_cpu=None, screen_lag_s=None, engine_wait=None)
     )
-    writer.row(result_samples.sample(2))
+    writer.append_row(result_samples.sample(2))
     path = writer.close()
     assert path is not None
     with path.open(newline="") as stream:

@@ -13,10 +13,16 @@ from confman_tui.core.errors import UsageError
 from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.contents import results_only
 from confman_tui.results.files.series_files import save_series, series_document
-from confman_tui.results.model import Series, SeriesKind, SeriesPoint
+from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from confman_tui.results.statistics.series_shape import knee_of, slope_of
-from confman_tui.results.tables.series_table import noise_lines, series_table, text_bar, value_words, verdict_of
-from confman_tui.session.running.series import _with_size
+from confman_tui.results.tables.series_table import (
+    noise_lines,
+    series_metric_texts,
+    series_table,
+    step_value_text,
+    text_bar,
+)
+from confman_tui.session.running.series import _with_key_count_note
 from tests.support import result_samples
 
 
@@ -34,14 +40,14 @@ def test_the_table_of_a_series_of_users():
 
 def test_a_missing_knee_is_stated():
     growing = result_samples.user_series({1: 100, 10: 990, 20: 1950})
-    assert verdict_of(growing) == ["no knee: throughput keeps growing with users"]
+    assert series_metric_texts(growing) == ["no knee: throughput keeps growing with users"]
 
 
 def test_two_points_have_no_knee_and_the_reason_is_stated():
     level = result_samples.user_series({1: 900, 10: 900})
-    assert verdict_of(level) == ["no knee: 2 whole steps, and a bend shows with 3 or more"]
+    assert series_metric_texts(level) == ["no knee: 2 whole steps, and a bend shows with 3 or more"]
     assert knee_of(level) is None
-    assert verdict_of(result_samples.user_series({1: 100})) == [
+    assert series_metric_texts(result_samples.user_series({1: 100})) == [
         "no knee: 1 whole step, and a bend shows with 3 or more"
     ]
 
@@ -56,7 +62,7 @@ def test_steps_that_the_generator_limited_make_no_knee():
     assert knee_of(series) is not None
     limited = replace(series, points=tuple(points))
     assert knee_of(limited) is None
-    assert verdict_of(limited) == [
+    assert series_metric_texts(limited) == [
         "no knee: 2 whole steps, since the generator was the limit of 2, and a bend shows with 3 or more"
     ]
 
@@ -71,7 +77,7 @@ def test_steps_that_the_generator_limited_make_no_knee():
 def test_the_verdict_of_a_series_of_payloads(rates, said):
     sizes = (10, 1024, 102_400)
     points = tuple(SeriesPoint(size, (result_samples.run(rate),)) for size, rate in zip(sizes, rates, strict=True))
-    assert verdict_of(Series(SeriesKind.PAYLOAD, ("read-10u",), "small", 5.0, sizes, points)) == [said]
+    assert series_metric_texts(RunSeries(SeriesKind.PAYLOAD, ("read-10u",), "small", 5.0, sizes, points)) == [said]
 
 
 def test_a_step_that_was_stopped_is_shown_but_bends_no_curve():
@@ -89,12 +95,12 @@ def test_the_table_of_a_sweep_shows_the_slopes():
     series = result_samples.sweep()
     line = slope_of(series, "read-1u")
     assert line is not None
-    assert [line.slope, line.start] == pytest.approx([0.6, 2.0], abs=1e-2)
+    assert [line.slope, line.intercept] == pytest.approx([0.6, 2.0], abs=1e-2)
     text = series_table(series)
     assert "read-1u, ms per 1,000 keys: p50 +0.600 ± 0.000, p99 +1.800 ± 0.000" in text
     assert "write-1u, ms per 1,000 keys: p50 +0.000 ± 0.000 (within the noise)" in text
     assert text.index("10,000") < text.index("\nwrite-1u\n")
-    assert verdict_of(result_samples.sweep((1000, 4000)))[0] == (
+    assert series_metric_texts(result_samples.sweep((1000, 4000)))[0] == (
         "read-1u, ms per 1,000 keys: p50 +0.600, p99 +1.800 (of 2 steps: noise not known)"
     )
     assert slope_of(result_samples.sweep((100,)), "read-1u") is None
@@ -104,17 +110,18 @@ def test_the_table_of_a_sweep_shows_the_slopes():
 def test_a_step_that_ran_at_another_size_is_marked():
     series = result_samples.sweep((1000, 4000))
     points = [
-        replace(point, results=tuple(_with_size(one, point.value) for one in point.results)) for point in series.points
+        replace(point, results=tuple(_with_key_count_note(one, point.value) for one in point.results))
+        for point in series.points
     ]
     assert replace(series, points=tuple(points)) == series, "sizes are as they were asked for"
     read, write = series.points[1].results
-    cut = _with_size(replace(write, entries_before=3590), 4000)
+    cut = _with_key_count_note(replace(write, entries_before=3590), 4000)
     text = series_table(replace(series, points=(series.points[0], SeriesPoint(4000, (read, cut)))))
     assert "write-1u, 4,000 keys: ran with 3,590 keys, not 4,000: others removed some meanwhile" in text
-    assert _with_size(replace(read, entries_before=4500), 4000).note == (
+    assert _with_key_count_note(replace(read, entries_before=4500), 4000).note == (
         "ran with 4,500 keys, not 4,000: others wrote meanwhile"
     )
-    assert _with_size(replace(read, entries_before=4003), 4000).note == "", "the probe's own"
+    assert _with_key_count_note(replace(read, entries_before=4003), 4000).note == "", "the probe's own"
 
 
 def test_repeated_steps_show_which_changes_are_noise():
@@ -122,11 +129,11 @@ def test_repeated_steps_show_which_changes_are_noise():
         SeriesPoint(users, (replace(result_samples.repeated(rates), users=users),))
         for users, rates in {1: [100, 102, 98], 2: [199, 203, 198], 4: [202, 198, 200]}.items()
     )
-    series = Series(SeriesKind.USERS, ("read-10u",), "small", 5.0, (1, 2, 4), points)
+    series = RunSeries(SeriesKind.USERS, ("read-10u",), "small", 5.0, (1, 2, 4), points)
     (line,) = noise_lines(series)
     assert line.startswith("read-10u, 2 users to 4 users: req/s +0.0 %, within the noise (± ")
     assert "± 95 %" in series_table(series)
-    assert verdict_of(series)[0].startswith("knee at 2 users: 199.0 req/s")
+    assert series_metric_texts(series)[0].startswith("knee at 2 users: 199.0 req/s")
 
 
 def test_files_and_documents_hold_every_step(tmp_path):
@@ -194,7 +201,7 @@ def test_a_folder_that_can_not_be_written_is_reported(tmp_path):
     ],
 )
 def test_values_in_words(kind, value, words):
-    assert value_words(kind, value) == words
+    assert step_value_text(kind, value) == words
 
 
 @given(st.floats(-1, 2), st.integers(1, 40))

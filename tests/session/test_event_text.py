@@ -107,7 +107,7 @@ def test_a_result_states_the_reasons_against_its_figures():
     assert ended.level is Level.WARNING
 
 
-def test_a_notice_that_is_more_than_news_is_a_problem():
+def test_warning_and_error_notices_have_the_problems_topic():
     assert line(NoticeGiven(Level.INFO, "hello", 1.0)).topic is Topic.RUNS
     assert line(NoticeGiven(Level.WARNING, "hello", 1.0)).topic is Topic.PROBLEMS
 
@@ -144,7 +144,7 @@ def test_an_election_without_an_injected_fault_states_its_cause():
     assert unknown.level is Level.INFO
 
 
-def test_a_return_has_a_line_for_its_steps_and_one_for_what_it_cost():
+def test_a_recovery_has_one_line_for_its_steps_and_one_for_its_cost():
     found = result_samples.node_return()
     steps = line(ReturnMeasured(replace(found, over=False)))
     assert steps.text == "recovery of :6100: responds after 0.02 s, follows after 0.05 s, caught up after 0.11 s"

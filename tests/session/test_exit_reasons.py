@@ -48,7 +48,7 @@ def after(*results, strict=False):
         ((replace(GOOD, verification=replace(STOPPED, lost=1)),), False, 5),
     ],
 )
-def test_the_first_of_the_order_that_applies(results, strict, code):
+def test_the_most_severe_exit_code_wins(results, strict, code):
     assert after(*results, strict=strict).code == code
 
 
@@ -80,7 +80,7 @@ def test_the_order_holds_each_code_once_and_the_worst_first():
         (replace(KEPT, not_caught_up=1, diverged=1, note="1 acknowledged writes differ there"), 5),
     ],
 )
-def test_writes_that_could_not_be_judged(verification, code):
+def test_exit_code_of_an_inconclusive_verification(verification, code):
     reasons = ExitReasons()
     reasons.take(ScenarioEnded(replace(GOOD, verification=verification)))
     assert reasons.code == code

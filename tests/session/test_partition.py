@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.load.locust_setup import prepare
+from confman_tui.load.locust_setup import prepare_locust
 from confman_tui.session.events import Phase
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import resolve
@@ -22,7 +22,7 @@ from tests.support.waiting import DEADLINE_S, until
 async def test_no_failure_is_tolerated_and_a_leader_kill_needs_confirmation(system, tmp_path, monkeypatch):
     for kind in ("CONFIG_HOME", "STATE_HOME", "CACHE_HOME", "RUNTIME_DIR"):
         monkeypatch.setenv(f"XDG_{kind}", str(tmp_path / kind.lower()))
-    prepare()
+    prepare_locust()
     flags = {"demo": True, "system": system, "demo-ports": "auto", "demo-rtt": "10ms", "output-dir": str(tmp_path)}
     session = SessionThread(resolve("bench", flags, {}).settings, make_demo)
     app = ConfmanApp(session, UiOptions(tmp_path))
@@ -38,8 +38,8 @@ async def test_no_failure_is_tolerated_and_a_leader_kill_needs_confirmation(syst
             await pilot.press("P")
             await until(lambda: isinstance(app.screen, PartitionDialog), "the links")
             await pilot.press("down", "down", "enter")
-            await until(lambda: bool(state.done_to) and tolerates(0), "no failure tolerated")
-            (fault,) = state.done_to.values()
+            await until(lambda: bool(state.last_fault) and tolerates(0), "no failure tolerated")
+            (fault,) = state.last_fault.values()
             assert {*fault.nodes, state.view.leader} == set(state.config.nodes)
             await pilot.press("k")
             await until(lambda: isinstance(app.screen, ConfirmDialog), "the confirmation")

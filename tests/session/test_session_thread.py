@@ -10,9 +10,9 @@ import pytest
 
 from confman_tui.cli import make_demo
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.core.errors import EXIT_UNJUDGED
+from confman_tui.core.errors import EXIT_INCONCLUSIVE
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.load.locust_setup import prepare
+from confman_tui.load.locust_setup import prepare_locust
 from confman_tui.results.contents import results_only
 from confman_tui.session.events import (
     ConfirmationNeeded,
@@ -39,7 +39,7 @@ from tests.support.waiting import DEADLINE_S
 
 @pytest.fixture
 def home(tmp_path, monkeypatch):
-    prepare()
+    prepare_locust()
     for name in ("CONFIG_HOME", "STATE_HOME", "CACHE_HOME", "RUNTIME_DIR"):
         monkeypatch.setenv(f"XDG_{name}", str(tmp_path / name))
     return tmp_path
@@ -96,7 +96,7 @@ def test_commands_go_there_and_events_come_back(home):
         assert last.result.verification.passed
         with pytest.raises(FaultRefusedError, match="is not one of this cluster"):
             session.preview_fault(FaultKind.KILL, "http://127.0.0.1:1")
-        assert session.leave_behind() == "", "the demo's data goes with it"
+        assert session.leftover_data_text() == "", "the demo's data goes with it"
         family = [child for child in psutil.Process().children(recursive=True) if child not in before]
         assert len(family) >= 4
     finally:
@@ -144,7 +144,7 @@ def test_a_stop_first_drops_the_deferred_run_and_then_stops_the_seeding(home, se
 
 
 @pytest.mark.heavy
-def test_a_run_whose_verification_is_stopped_is_not_judged(home):
+def test_a_run_whose_verification_is_stopped_is_inconclusive(home):
     def late(trio, number, namespace, key, value):
         trio.delay(namespace, key, 600.0, 1, 2)
 
@@ -162,13 +162,13 @@ def test_a_run_whose_verification_is_stopped_is_not_judged(home):
     assert isinstance(last, ScenarioEnded)
     verification = last.result.verification
     assert verification is not None
-    assert (verification.judged, verification.passed, verification.failed, verification.missed) == (
+    assert (verification.conclusive, verification.passed, verification.failed, verification.inconclusive) == (
         *(False, False, False),
         True,
     )
     reasons = ExitReasons()
     reasons.take(last)
-    assert reasons.code == EXIT_UNJUDGED
+    assert reasons.code == EXIT_INCONCLUSIVE
     summary = json.loads((home / "results" / "small-write-1u_summary.json").read_text())
     assert (summary["verification"]["judged"], summary["verification"]["passed"]) == (False, False)
     assert "inconclusive: acknowledged writes" in results_only(home / "results")
@@ -204,7 +204,7 @@ def test_a_sweep_that_cannot_start_is_reported_once_and_the_data_can_be_restored
         assert (refused.seeded, refused.largest) == (100, 20)
         assert refused.held >= 100, "what the run wrote was removed first"
         assert not [event for event in seen if isinstance(event, NoticeGiven)], "one thing is said"
-        session.put_back()
+        session.reset_data()
         until(events, phase(Phase.IDLE))
         session.sweep((20,))
         (again,) = [event for event in until(events, phase(Phase.IDLE)) if isinstance(event, SweepRefused)]
@@ -215,7 +215,7 @@ def test_a_sweep_that_cannot_start_is_reported_once_and_the_data_can_be_restored
 
 @pytest.mark.heavy
 def test_much_data_is_seeded_only_after_a_yes(home, server, monkeypatch):
-    monkeypatch.setattr(volume, "MOST_BYTES", 99 * 1024)
+    monkeypatch.setattr(volume, "MAX_UNCONFIRMED_BYTES", 99 * 1024)
     session, events = session_of(home, *of(server))
     session.start(events.put)
     try:
@@ -225,7 +225,7 @@ def test_much_data_is_seeded_only_after_a_yes(home, server, monkeypatch):
         asked, again = [one for one in seen if isinstance(one, ConfirmationNeeded)]
         assert str(asked.volume) == str(again.volume) == "100 keys of 1 KB, 100 KB on each node"
         assert not any(map(phase(Phase.SEEDING), seen))
-        session.seed_after_all(asked.volume)
+        session.confirm_seeding(asked.volume)
         until(events, lambda event: isinstance(event, ScenarioEnded))
         until(events, phase(Phase.IDLE))
         session.choose_tier("large")
@@ -287,7 +287,7 @@ def test_leaving_at_once_does_not_wait_for_a_search_of_processes(home, server, m
         thread = threading.Thread(target=session.preview_fault, args=(FaultKind.KILL, server.url))
         thread.start()
         assert searching.wait(DEADLINE_S)
-        assert "namespaces" in session.leave_behind()
+        assert "namespaces" in session.leftover_data_text()
         session.abandon(0.05)
         assert thread.is_alive(), "it did not wait"
         go_on.set()
@@ -326,8 +326,8 @@ def test_a_defect_before_the_first_command_leaves_no_caller_waiting(home, monkey
 
 
 @pytest.mark.heavy
-def test_a_run_begins_when_the_watch_is_calm_again(home, server, monkeypatch):
-    monkeypatch.setattr(runs, "CALM_WITHIN_S", DEADLINE_S)
+def test_a_run_waits_for_fast_polling_to_end(home, server, monkeypatch):
+    monkeypatch.setattr(runs, "NORMAL_POLLING_TIMEOUT_S", DEADLINE_S)
     session, events = session_of(home, *of(server))
     session.start(events.put)
     try:

@@ -15,7 +15,7 @@ import psutil
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.core.errors import EXIT_LEFT
+from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND
 from confman_tui.session.events import DrillEnded, FaultCaused, Phase, PhaseChanged
 from confman_tui.session.running import changes
 from confman_tui.session.running.drill import run_drill
@@ -43,7 +43,7 @@ Work = Callable[[Session], Awaitable[object]]
 @pytest.fixture(autouse=True)
 def impatient(monkeypatch):
     """Nobody needs to see how long a cleaning without an answer is waited for."""
-    monkeypatch.setattr("confman_tui.session.patience.STALLED_S", 0.3)
+    monkeypatch.setattr("confman_tui.session.patience.STALL_TIMEOUT_S", 0.3)
 
 
 @pytest.fixture
@@ -74,7 +74,7 @@ async def interrupted_in(session, work, there):
         async with asyncio.timeout(DEADLINE_S):
             await task
     finally:
-        task.cancel()
+        task.cancel_wait()
         async with asyncio.timeout(DEADLINE_S):
             await session.close()
 
@@ -126,7 +126,7 @@ async def test_while_it_waits_for_workers(cluster, tmp_path):
 RUNNING: dict[str, tuple[Stalls, Work]] = {
     "counting": (counting, lambda session: run_series(session, ["write-1u"])),
     "requests in flight": (entries, lambda session: run_series(session, ["write-1u"])),
-    "putting back": (listing, changes.put_back),
+    "putting back": (listing, changes.reset_data),
     "removing": (removal, lambda session: changes.choose_tier(session, "large")),
     "claiming another tier": (all_but_health, lambda session: changes.choose_tier(session, "large")),
     "a sweep": (listing, run_sweep),
@@ -162,7 +162,7 @@ async def test_while_it_verifies(cluster, tmp_path):
     await interrupted_in(session, run_series(session, ["write-1u"]), lambda: cluster.stalled)
     (result,) = session.results
     assert result.verification is not None
-    assert result.verification.missed or result.verification.unread
+    assert result.verification.inconclusive or result.verification.unread
 
 
 @pytest.mark.heavy
@@ -201,12 +201,12 @@ async def test_while_it_cleans(cluster, tmp_path):
     async with asyncio.timeout(DEADLINE_S):
         await task
     assert "cleaning failed (stopped): " in recorded.texts()
-    assert session.exit_reasons.code == EXIT_LEFT
+    assert session.exit_reasons.code == EXIT_DATA_LEFT_BEHIND
 
 
 @pytest.mark.heavy
-async def test_a_cleaning_that_gets_on_is_not_cut_short(cluster, tmp_path, monkeypatch):
-    monkeypatch.setattr("confman_tui.session.patience.STALLED_S", DEADLINE_S)
+async def test_cleanup_that_makes_progress_is_not_cancelled(cluster, tmp_path, monkeypatch):
+    monkeypatch.setattr("confman_tui.session.patience.STALL_TIMEOUT_S", DEADLINE_S)
     session, recorded = session_on(cluster, tmp_path)
     await open_and_seed(session)
     assert cluster.stalling.namespaces

@@ -13,7 +13,7 @@ from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.headline import headline
 from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdResult, ThresholdState, Unit
-from confman_tui.results.store.measured import judged, measured
+from confman_tui.results.store.measured import manifest_fields_of, outcome_fields
 from confman_tui.session.events import ScenarioEnded
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.saving.run_recorder import INTERRUPTED
@@ -51,7 +51,7 @@ NO_RUN = {2, 3, 8, 13, 14, 70}
 @pytest.mark.parametrize("said", ENDS)
 def test_every_view_of_a_run_says_how_it_ended(said, tmp_path):
     code, result = ENDS[said]
-    kept(tmp_path, 0, result, **measured(result))
+    kept(tmp_path, 0, result, **manifest_fields_of(result))
     assert said_by_all(tmp_path) == (said, code)
     state, _, why = said.partition(": ")
     assert headline(result).startswith(f"{state} ({why}): " if why else f"{state}: ")
@@ -65,9 +65,9 @@ def test_a_drill_says_it_too(tmp_path):
     ended = DrillEnded(
         (), KEPT, "the limit was broken", (ExitReason(EXIT_UNAVAILABLE, "too long", "unavailable too long"),)
     )
-    run = kept(tmp_path, 0, GOOD, kind="drill", scenario="drill", of_scenario="drill", **measured(GOOD))
+    run = kept(tmp_path, 0, GOOD, kind="drill", scenario="drill", of_scenario="drill", **manifest_fields_of(GOOD))
     save_drill(ended, run.path, "small", result_samples.CLUSTER)
-    run.update(figures=type(run.manifest.figures)(**judged(ended)))
+    run.update(figures=type(run.manifest.figures)(**outcome_fields(ended)))
     assert said_by_all(tmp_path) == ("failed: write downtime over the limit", EXIT_UNAVAILABLE)
 
 

@@ -12,32 +12,32 @@ from hypothesis import strategies as st
 from confman_tui import __version__
 from confman_tui.core.errors import EXIT_CODES, UsageError
 from confman_tui.settings import resolve
-from confman_tui.settings.command_line import Parsed, parse
+from confman_tui.settings.command_line import ParsedCommandLine, parse
 from confman_tui.settings.options import BY_NAME, SETTINGS
 
 _SECRET = "S3cret-of-the-test"
 
 
-def test_no_words_open_the_screen():
-    assert parse([]) == Parsed("bench", {})
+def test_no_arguments_open_the_tui():
+    assert parse([]) == ParsedCommandLine("bench", {})
 
 
 def test_flags_before_and_after_the_command():
-    assert parse(["--demo", "drill", "--rounds", "3"]) == Parsed("drill", {"demo": True, "rounds": "3"})
-    assert parse(["drill", "--demo", "--json"]) == Parsed("drill", {"demo": True, "json": True})
-    assert parse(["clean", "--yes", "--tier=large"]) == Parsed("clean", {"yes": True, "tier": "large"})
+    assert parse(["--demo", "drill", "--rounds", "3"]) == ParsedCommandLine("drill", {"demo": True, "rounds": "3"})
+    assert parse(["drill", "--demo", "--json"]) == ParsedCommandLine("drill", {"demo": True, "json": True})
+    assert parse(["clean", "--yes", "--tier=large"]) == ParsedCommandLine("clean", {"yes": True, "tier": "large"})
 
 
 def test_a_switch_may_be_turned_off():
-    assert parse(["--demo=no", "--json=YES"]) == Parsed("bench", {"demo": False, "json": True})
+    assert parse(["--demo=no", "--json=YES"]) == ParsedCommandLine("bench", {"demo": False, "json": True})
     assert not resolve("bench", {"demo": False}, {"CONFMAN_BENCH_DEMO": "1"}).settings.demo
 
 
 def test_some_commands_take_words():
-    assert parse(["runs", "label", "2026-11", "before the fix"]) == Parsed(
+    assert parse(["runs", "label", "2026-11", "before the fix"]) == ParsedCommandLine(
         "runs", {}, words=("label", "2026-11", "before the fix")
     )
-    assert parse(["runs", "rm", "a", "--yes", "b"]) == Parsed("runs", {"yes": True}, words=("rm", "a", "b"))
+    assert parse(["runs", "rm", "a", "--yes", "b"]) == ParsedCommandLine("runs", {"yes": True}, words=("rm", "a", "b"))
     assert parse(["compare", "a..b", "--json"]).words == ("a..b",)
     assert parse(["runs"]).words == ()
 
@@ -142,7 +142,7 @@ def test_help_names_every_flag_variable_and_exit_code(capsys, monkeypatch):
 
 
 @pytest.mark.parametrize("command", [[], ["drill"], ["sweep"]])
-def test_help_is_a_page_that_names_the_whole_one(command, capsys, monkeypatch):
+def test_help_fits_a_page_and_points_to_help_all(command, capsys, monkeypatch):
     monkeypatch.setenv("COLUMNS", "80")
     with pytest.raises(SystemExit):
         parse([*command, "--help"])

@@ -105,7 +105,7 @@ def test_a_context_does_not_inherit_what_belongs_to_another_cluster(config):
     assert settings(f"--config {config} --context lab").demo
 
 
-def test_a_default_context_gives_way_to_a_named_cluster(config):
+def test_a_named_cluster_overrides_the_default_context(config):
     config.write_text('context = "prod"\n' + FILE)
     assert settings(f"--config {config}").context == "prod"
     for flag in ("--demo", "--nodes x.test:1"):

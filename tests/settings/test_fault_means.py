@@ -7,11 +7,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.settings.fault_kinds import FaultKind
-from confman_tui.settings.fault_means import FaultMeans, Target, fault_command, node_command
+from confman_tui.settings.fault_means import CommandTarget, FaultMeans, fault_command, node_command
 from confman_tui.settings.options import BY_NAME
 
 KILL, PAUSE, RESTART, ISOLATE = FaultKind.KILL, FaultKind.PAUSE, FaultKind.RESTART, FaultKind.ISOLATE
-NODE = Target("10.0.0.7", 2379, 2, "etcd-1")
+NODE = CommandTarget("10.0.0.7", 2379, 2, "etcd-1")
 NONE = {name.replace("-", "_"): None for name in BY_NAME if name.endswith("-cmd")} | {"demo": False}
 
 
@@ -29,7 +29,7 @@ def of(**commands):
     ],
 )
 def test_placeholders_stand_for_the_node_and_the_fault(command, words):
-    assert list(of(pause_cmd=node_command(command)).words(PAUSE, NODE)) == words
+    assert list(of(pause_cmd=node_command(command)).command_line(PAUSE, NODE)) == words
 
 
 @pytest.mark.parametrize(
@@ -50,7 +50,7 @@ def test_a_command_that_says_too_little_is_refused(check, text, said):
 def test_a_nodes_own_name_is_one_plain_word_or_refused(name):
     means = of(kill_cmd="ssh gateway docker kill {name}")
     try:
-        words = means.words(KILL, Target("h", 1, 1, name))
+        words = means.command_line(KILL, CommandTarget("h", 1, 1, name))
     except ValueError:
         return
     assert shlex.split(" ".join(words)) == ["ssh", "gateway", "docker", "kill", name]
@@ -59,21 +59,26 @@ def test_a_nodes_own_name_is_one_plain_word_or_refused(name):
 
 def test_what_is_possible_by_which_means():
     signals = of(fault_cmd="ssh {host} kill -s {signal} etcd")
-    assert [kind for kind in FaultKind if not signals.why_not(kind)] == [KILL, FaultKind.STOP, PAUSE, FaultKind.RESUME]
+    assert [kind for kind in FaultKind if not signals.why_unsupported(kind)] == [
+        KILL,
+        FaultKind.STOP,
+        PAUSE,
+        FaultKind.RESUME,
+    ]
     every = of(fault_cmd="fault {fault} {host}", kill_cmd="own {host}")
-    assert every.words(KILL, NODE) == ("own", "10.0.0.7")
-    assert not every.why_not(ISOLATE)
-    assert "demo cluster only" in every.why_not(FaultKind.SLOW)
+    assert every.command_line(KILL, NODE) == ("own", "10.0.0.7")
+    assert not every.why_unsupported(ISOLATE)
+    assert "demo cluster only" in every.why_unsupported(FaultKind.SLOW)
     local = FaultMeans.of({**NONE, "allow_faults": True, "restart_cmd": "run {port}"})
-    assert [local.elsewhere, local.why_not(PAUSE), local.why_not(RESTART)] == [False, "", ""]
-    assert "--isolate-cmd" in local.why_not(ISOLATE)
-    assert "--allow-faults" in of(restart_cmd="run {port}").why_not(KILL)
-    assert not any(map(FaultMeans(demo=True).why_not, FaultKind))
+    assert [local.injects_by_command, local.why_unsupported(PAUSE), local.why_unsupported(RESTART)] == [False, "", ""]
+    assert "--isolate-cmd" in local.why_unsupported(ISOLATE)
+    assert "--allow-faults" in of(restart_cmd="run {port}").why_unsupported(KILL)
+    assert not any(map(FaultMeans(demo=True).why_unsupported, FaultKind))
 
 
 def test_the_demo_of_etcd_refuses_by_name_what_a_byte_stream_cannot_imitate():
     means = FaultMeans.of({"demo": True, "system": "etcd"})
-    assert not means.why_not(FaultKind.PAUSE)
-    refused = {kind: why for kind in FaultKind if (why := means.why_not(kind))}
+    assert not means.why_unsupported(FaultKind.PAUSE)
+    refused = {kind: why for kind in FaultKind if (why := means.why_unsupported(kind))}
     assert set(refused) == {"mute", "deafen", "lose"}
     assert all(why.startswith(f"{kind} drops") and "--demo" not in why for kind, why in refused.items())

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import resolve
-from confman_tui.settings.fault_kinds import AWAY, HURTING, FaultKind, done_words
+from confman_tui.settings.fault_kinds import ALL_FAULTS, REMOVES_NODE, FaultKind, format_fault
 from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.fault_schedule import (
     ALL,
@@ -18,10 +18,10 @@ from confman_tui.settings.fault_schedule import (
     RandomFaults,
     ScheduleError,
     check,
-    draw,
+    format_schedule,
     from_setting,
     parse,
-    written,
+    random_schedule,
 )
 
 ms = st.integers(1, 600_000).map(lambda value: round(value / 1000, 9))
@@ -36,7 +36,7 @@ def amounts(verb):
     return st.none()
 
 
-hurts = st.sampled_from([kind.value for kind in HURTING if kind != "partition"]).flatmap(
+hurts = st.sampled_from([kind.value for kind in ALL_FAULTS if kind != "partition"]).flatmap(
     lambda verb: st.builds(FaultStep, st.just(verb), targets, ms, st.none() | ms, amounts(verb))
 )
 revivals = st.builds(FaultStep, st.just(REVIVE), st.just(ALL) | st.integers(1, 9).map(lambda n: f"node:{n}"), ms)
@@ -49,7 +49,7 @@ schedules = st.lists(hurts | partitions | revivals, min_size=1, max_size=8).map(
 
 @given(schedules)
 def test_a_written_schedule_is_read_back(schedule):
-    assert parse(written(schedule)) == schedule
+    assert parse(format_schedule(schedule)) == schedule
 
 
 def test_the_schedule_of_the_manual():
@@ -59,7 +59,7 @@ def test_the_schedule_of_the_manual():
     )
     schedule = parse(text)
     assert isinstance(schedule, tuple)
-    assert written(schedule) == text
+    assert format_schedule(schedule) == text
     check(schedule, FaultMeans(demo=True), nodes=3, ends_s=60)
     assert parse("Lose 20 % to LEADER @ 1m for 500ms") == (FaultStep("lose", "leader", 60.0, 0.5, 0.2),)
     assert parse("revive all @9;kill leader@2") == (
@@ -168,20 +168,20 @@ def test_impossible_steps_are_refused_and_named(text, circumstances, said):
 @given(st.integers(1, 20), st.integers(0, 10**9 - 1), st.booleans(), st.booleans())
 def test_random_faults_can_always_be_done_and_repeated(count, seed, demo, restart):
     means = means_of(demo, True, restart)
-    schedule = draw(count, seed, 60.0, 3, means)
-    assert schedule == draw(count, seed, 60.0, 3, means)
+    schedule = random_schedule(count, seed, 60.0, 3, means)
+    assert schedule == random_schedule(count, seed, 60.0, 3, means)
     assert len(schedule) == count
-    assert all(step.kind in AWAY or demo for step in schedule)
+    assert all(step.kind in REMOVES_NODE or demo for step in schedule)
     assert all(step.ends_s < after.at_s for step, after in pairwise(schedule))
     check(schedule, means, nodes=3, ends_s=60.0)
-    assert parse(written(schedule)) == schedule
+    assert parse(format_schedule(schedule)) == schedule
 
 
 def test_a_seed_means_the_same_in_every_version():
-    drawn = written(draw(3, 7, 60.0, 3, FaultMeans(demo=True)))
+    drawn = format_schedule(random_schedule(3, 7, 60.0, 3, FaultMeans(demo=True)))
     assert drawn == DRAWN
     with pytest.raises(ScheduleError, match="random:61 needs a run of at least 61 s"):
-        draw(61, 7, 60.0, 3, FaultMeans(demo=True))
+        random_schedule(61, 7, 60.0, 3, FaultMeans(demo=True))
 
 
 DRAWN = "isolate leader @5.6s for 4.4s; mute leader @21.4s for 7s; pause leader @41.5s for 4.5s"
@@ -213,7 +213,7 @@ def test_the_settings_hold_it_and_a_seed():
 
 def test_past_faults_in_words():
     said = [(FaultKind.KILL, None), (FaultKind.SLOW, 0.15), (FaultKind.LOSE, 0.125), (FaultKind.LOSE, None)]
-    assert [done_words(kind, ":6100", amount) for kind, amount in said] == [
+    assert [format_fault(kind, ":6100", amount) for kind, amount in said] == [
         "kill :6100",
         "slow :6100 by 150 ms",
         "lose 12.5 % to :6100",

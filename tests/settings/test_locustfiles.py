@@ -3,7 +3,7 @@
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.thresholds.asked import asked_of
+from confman_tui.results.thresholds.asked import configured_thresholds
 from confman_tui.results.thresholds.grammar import ThresholdError, parse
 from confman_tui.settings import command_line, resolve
 
@@ -49,7 +49,9 @@ def test_what_is_not_supported_is_refused_by_name(settings, words, message):
 @pytest.mark.parametrize("name", ["GET /Config/{key}", "a, b: c", "/x?y=[1]"])
 def test_a_threshold_keeps_a_request_name_as_written(settings, name):
     text = f"a: requests{{name:{name}}}.p(99)[2s]<5ms"
-    first, second = asked_of(settings("-f", "a.py", "--threshold", text, "--threshold", "failures{name:x}.count<1"))
+    first, second = configured_thresholds(
+        settings("-f", "a.py", "--threshold", text, "--threshold", "failures{name:x}.count<1")
+    )
     assert (first.request, str(first), second.request) == (name, text, "x")
 
 

@@ -387,7 +387,7 @@ def test_wrong_steps_name_what_is_allowed(flag, text, message):
     assert message in str(caught.value)
 
 
-def test_nodes_of_a_stronger_source_leave_a_weaker_entry_aside(tmp_path):
+def test_nodes_of_a_higher_rank_override_host(tmp_path):
     file = _file(tmp_path, 'host = "http://10.0.0.1:6100"')
     assert _bench({"nodes": "http://10.0.0.9:6100"}, file=file).settings.host == "http://127.0.0.1:6100"
     assert _bench({"host": "http://10.0.0.9:6100"}, file=file).settings.host == "http://10.0.0.9:6100"
@@ -404,7 +404,7 @@ def test_the_stronger_source_chooses_between_demo_and_a_named_cluster(tmp_path):
     assert "--host names a cluster" in resolved.explain()
 
 
-def test_headless_settings_in_the_environment_do_not_prevent_the_screen():
+def test_headless_settings_in_the_environment_do_not_prevent_the_tui():
     settings = _bench(environ={"CONFMAN_BENCH_JSON": "1", "CONFMAN_BENCH_SCENARIO": "read-1u"}).settings
     assert settings.json
     assert not settings.headless

@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.settings.tiers import TIERS, is_of_tier, is_ours, namespaces_of, owner_namespace, tier_and_rest
+from confman_tui.settings.tiers import TIERS, is_of_tier, is_ours, namespaces_of, owner_namespace, split_tier_prefix
 
 
 def test_the_tiers_are_those_of_the_suite():
@@ -55,4 +55,4 @@ def test_a_namespace_belongs_to_one_tier():
     ],
 )
 def test_a_name_is_cut_behind_the_longest_tier_that_it_begins_with(name, cut):
-    assert tier_and_rest(name) == cut
+    assert split_tier_prefix(name) == cut

@@ -5,7 +5,7 @@ import pytest
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from confman_tui.settings.tiers import TIERS
-from confman_tui.settings.volume import MOST_BYTES, UnconfirmedVolumeError, check, largest
+from confman_tui.settings.volume import MAX_UNCONFIRMED_BYTES, UnconfirmedVolumeError, check, peak_volume
 
 
 def _check(line, confirmed=0):
@@ -16,7 +16,7 @@ def _check(line, confirmed=0):
 def test_no_tier_comes_near_the_bound_by_itself():
     for tier in TIERS:
         settings = resolve("bench", {"tier": tier}, {}).settings
-        assert largest(settings).size * 4 <= MOST_BYTES
+        assert peak_volume(settings).size * 4 <= MAX_UNCONFIRMED_BYTES
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import resolve
-from confman_tui.settings.worker_token import VARIABLE, of_this_program, parse
+from confman_tui.settings.worker_token import VARIABLE, generated_token, parse
 
 TOKEN = "00112233445566778899aabbccddeeff"
 good = st.binary(min_size=16, max_size=64).filter(lambda token: len(set(token)) >= 8)
@@ -52,15 +52,15 @@ def test_the_token_is_never_shown(tmp_path):
     assert "worker-token" in resolved.explain()
 
 
-def test_it_stands_in_no_file(tmp_path):
+def test_the_settings_file_cannot_set_the_token(tmp_path):
     file = tmp_path / "config.toml"
     file.write_text(f'worker-token = "{TOKEN}"\n')
     with pytest.raises(UsageError, match="the key 'worker-token' is not known"):
         resolve("bench", {}, {}, file)
 
 
-def test_a_program_makes_one_of_its_own():
-    assert parse(of_this_program()) == of_this_program()
+def test_a_token_is_generated_by_default():
+    assert parse(generated_token()) == generated_token()
 
 
 def test_a_workers_nodes_are_its_own_setting():

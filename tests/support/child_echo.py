@@ -11,7 +11,7 @@ import time
 
 import msgspec
 
-from confman_tui.core.child_process.inside import STDIN, end_with_program, keep_output_for_messages
+from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import incoming, receive, send
 
 
@@ -32,7 +32,7 @@ class Seen(msgspec.Struct, frozen=True, tag=True):
 def main() -> None:
     """The process's life."""
     arguments = end_with_program()
-    sink = keep_output_for_messages()
+    sink = reserve_stdout_for_messages()
     sys.stdout.write("a library prints\n")
     sys.stdout.flush()
     send(sink, receive(STDIN, Echo))

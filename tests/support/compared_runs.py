@@ -12,7 +12,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.files.summary import save_result
 from confman_tui.results.model import DrillEnded, DrillRound, ScenarioResult
-from confman_tui.results.store.manifest import Cluster, Machine, Manifest, Watch, write_manifest
+from confman_tui.results.store.manifest import ClusterInfo, Machine, Manifest, MonitoringInfo, write_manifest
 from confman_tui.results.store.run_store import StoredRun
 from tests.support.result_samples import CLUSTER, NODES, START, election, outcome, result, settings_for
 
@@ -34,10 +34,10 @@ def manifest(id: str, **changes: Any) -> Manifest:
         "payload_bytes": 1024,
         "entries_before": 1000,
         "request_timeout_s": 2.0,
-        "watch": Watch(poll_s=0.25, alert_s=0.05, probe_s=None),
+        "watch": MonitoringInfo(poll_s=0.25, alert_s=0.05, probe_s=None),
         "versions": {"confman-tui": "0.2.0", "locust": "2.47.0"},
         "machine": MACHINE,
-        "cluster": Cluster(nodes=NODES, entry=NODES[0], demo=True, fsync=False),
+        "cluster": ClusterInfo(nodes=NODES, entry=NODES[0], demo=True, fsync=False),
     }
     return Manifest(**{**fields, **changes})
 

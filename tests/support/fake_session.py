@@ -79,13 +79,13 @@ class FakeSession:
     ) -> None:
         self.calls.append(("find_capacity", scenario, tuple(thresholds), step_s, max_rate))
 
-    def put_back(self) -> None:
+    def reset_data(self) -> None:
         self.calls.append(("put_back",))
 
-    def note_screen_lag(self, seconds: float) -> None:
+    def report_tui_lag(self, seconds: float) -> None:
         self.screen_lag_s = seconds
 
-    def seed_after_all(self, volume: Volume) -> None:
+    def confirm_seeding(self, volume: Volume) -> None:
         self.calls.append(("seed_after_all", volume))
 
     def remove_leftovers(self) -> None:
@@ -126,7 +126,7 @@ class FakeSession:
         if self.closes_at_once and self.sink is not None:
             self.emit(PhaseChanged(Phase.CLOSED, self.now))
 
-    def leave_behind(self) -> str:
+    def leftover_data_text(self) -> str:
         return self.behind
 
     def join(self, timeout_s: float) -> bool:

@@ -14,7 +14,7 @@ from locust import __version__ as locust_version
 
 from confman_tui.core.clock import now
 from confman_tui.load.workers import messages
-from confman_tui.load.workers.messages import BeginRun, Drained, FromWorker, Kind, PlanTaken, PrepareRun
+from confman_tui.load.workers.messages import BeginRun, FromWorker, MessageKind, PlanTaken, PrepareRun, WorkerDrained
 from confman_tui.load.workers.sockets import master_keys
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -28,7 +28,7 @@ def locusts(kind: str, data: object = None, node_id: str = "x") -> bytes:
 
 def ours(message: FromWorker | dict[str, object]) -> bytes:
     """A message of this program, even if its fields are invalid."""
-    return locusts(Kind.MESSAGE, messages.encode(message))
+    return locusts(MessageKind.MESSAGE, messages.encode(message))
 
 
 def connected(port: int, name: str, token: str | None) -> tuple[zmq.Context[Any], Any]:
@@ -52,7 +52,7 @@ class FakeWorker:
 
     def __init__(self, port: int, name: str, token: str, *, hello: dict[str, object] | None = None) -> None:
         self.name = name
-        self._hello = {**messages.identity(), "name": name} if hello is None else hello
+        self._hello = {**messages.version_info(), "name": name} if hello is None else hello
         self._to_send: queue.SimpleQueue[list[bytes]] = queue.SimpleQueue()
         self._context, self._peer = connected(port, f"{name}_{uuid.uuid4().hex}", token)
         self._closing = False
@@ -93,7 +93,7 @@ class FakeWorker:
             if at >= beat:
                 beat = at + 0.5
                 if not joined:
-                    self._peer.send(locusts(Kind.HELLO, self._hello))
+                    self._peer.send(locusts(MessageKind.HELLO, self._hello))
                     self._peer.send(locusts("client_ready", locust_version))
                 state = {"state": "running" if self.began else "ready", "current_cpu_usage": 1.0}
                 self._peer.send(locusts("heartbeat", {**state, "current_memory_usage": 1}))
@@ -101,7 +101,7 @@ class FakeWorker:
                 self._peer.send_multipart(self._to_send.get(), copy=False)
             if now() >= self._drain_at and self.prepared is not None:
                 self._drain_at = float("inf")
-                self._peer.send(ours(Drained(self.prepared.run, now(), 0, 0)))
+                self._peer.send(ours(WorkerDrained(self.prepared.run, now(), 0, 0)))
             if self._peer.poll(_POLL_MS):
                 kind, data, _receiver = msgspec.msgpack.decode(self._peer.recv())
                 joined = joined or kind == "ack"
@@ -110,8 +110,8 @@ class FakeWorker:
     def _take(self, kind: str, data: Any) -> None:
         if kind != "heartbeat":
             self.received.append(kind)
-        if kind == Kind.MESSAGE:
-            message = messages.from_master(data)
+        if kind == MessageKind.MESSAGE:
+            message = messages.decode_from_master(data)
             if isinstance(message, PrepareRun):
                 self.prepared = message
                 self._peer.send(ours(PlanTaken(message.run)))

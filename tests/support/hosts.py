@@ -48,7 +48,7 @@ class Hosts:
     def name(self, number):
         return f"{self.folder.name}-{number}"
 
-    def on(self, number, words, *more):
+    def query(self, number, words, *more):
         """Run a command on a host."""
         return _do(f"ip netns exec {self.name(number)} {words}", *more)
 
@@ -63,9 +63,9 @@ class Hosts:
             self._wires[number] = os.open("/dev/net/tun", os.O_RDWR)
             fcntl.ioctl(self._wires[number], _TUNSETIFF, struct.pack("16sH22x", name.encode(), _IFF_TUN_NO_PI))
             _do(f"ip link set {name} netns {name}")
-            self.on(number, f"ip address add {NET}{number}/24 dev {name}")
-            self.on(number, f"ip link set {name} up mtu 60000")
-            self.on(number, "ip link set lo up")
+            self.query(number, f"ip address add {NET}{number}/24 dev {name}")
+            self.query(number, f"ip link set {name} up mtu 60000")
+            self.query(number, "ip link set lo up")
         self._router.start()
         for number in NUMBERS:
             self.start(number)
@@ -118,7 +118,7 @@ class Hosts:
     def hurt(self):
         """The hosts that are cut off, or whose node is paused."""
         paused = [one for one in NUMBERS if "(stopped)" in Path(f"/proc/{self.pid(one)}/status").read_text()]
-        return [one for one in NUMBERS if one in paused or self.on(one, "nft list tables")]
+        return [one for one in NUMBERS if one in paused or self.query(one, "nft list tables")]
 
 
 def stand_in(program, *words):
@@ -129,9 +129,9 @@ def stand_in(program, *words):
         case ["ssh", host, "sudo", "systemctl", "start", "etcd"] | ["docker", "start", host]:
             hosts.start(host[-1])
         case ["ssh", host, "sudo", "nft", "-f", "/etc/cut.nft"]:
-            hosts.on(host[-1], "nft", CUT)
+            hosts.query(host[-1], "nft", CUT)
         case ["ssh", host, "sudo", "nft", "delete", "table", "inet", "cut"]:
-            hosts.on(host[-1], "nft delete table inet cut")
+            hosts.query(host[-1], "nft delete table inet cut")
         case ["docker", verb, name]:
             os.kill(
                 hosts.pid(name[-1]), {"kill": 9, "stop": 15, "pause": signal.SIGSTOP, "unpause": signal.SIGCONT}[verb]

@@ -10,10 +10,10 @@ import msgspec
 
 from confman_tui.results.files.summary import save_result
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.store.manifest import Cluster, Figures, Machine, Manifest, Watch
-from confman_tui.results.store.measured import figures_of
+from confman_tui.results.store.manifest import ClusterInfo, Machine, Manifest, ManifestMetrics, MonitoringInfo
+from confman_tui.results.store.measured import scenario_run_metrics
 from confman_tui.results.store.run_folder import RunFolder, id_for
-from confman_tui.results.thresholds.evaluation import judged
+from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
 from tests.support import result_samples
 
@@ -38,11 +38,11 @@ def manifest(number: int = 0, **changes: Any) -> Manifest:
         duration_s=15.0,
         payload_bytes=1024,
         entries_before=1000,
-        watch=Watch(poll_s=0.25, alert_s=0.05, probe_s=None, polls=180, probe_writes=0),
+        watch=MonitoringInfo(poll_s=0.25, alert_s=0.05, probe_s=None, polls=180, probe_writes=0),
         versions={"confman-tui": "0.1.0"},
         machine=MACHINE,
-        cluster=Cluster(nodes=result_samples.NODES, entry=result_samples.NODES[0]),
-        figures=Figures(
+        cluster=ClusterInfo(nodes=result_samples.NODES, entry=result_samples.NODES[0]),
+        figures=ManifestMetrics(
             requests=1332, failed=12, rps=88.0, p50_us=34_120, p99_us=110_400, elections=1, lost=0, verdict="ok"
         ),
     )
@@ -60,12 +60,12 @@ def kept(output_dir: Path, number: int = 0, result: ScenarioResult | None = None
 
 def kept_search(output_dir: Path) -> tuple[RunFolder, list[RunFolder]]:
     """A capacity search and its trials as 0.3.0 saved them: 100/s passed, and 200/s "failed"."""
-    passed = Figures(state="passed", exit_code=0)
+    passed = ManifestMetrics(state="passed", exit_code=0)
     search = kept(output_dir, kind="series", scenario="write-10u-capacity", objective="p99 < 50 ms", figures=passed)
     trials = []
     for number in (1, 2):
-        thresholds = (judged(parse("write.p(99)<50ms"), number * 40_000.0),)
+        thresholds = (check_value(parse("write.p(99)<50ms"), number * 40_000.0),)
         result = result_samples.result(rate=100.0 * number, elections=(), thresholds=thresholds)
-        fields = {"kind": "step", "parent": search.id, "rate": result.rate, "figures": figures_of(result)}
+        fields = {"kind": "step", "parent": search.id, "rate": result.rate, "figures": scenario_run_metrics(result)}
         trials.append(kept(output_dir, number, result, **fields))
     return search, trials

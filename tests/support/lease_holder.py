@@ -7,7 +7,7 @@ import asyncio
 import sys
 from pathlib import Path
 
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import ConfmanTuiError
 from confman_tui.workloads.data.lease import Lease
 from tests.support.keys import ADMIN
@@ -26,7 +26,7 @@ async def main(tier: str, folder: Path, nodes: tuple[str, ...]) -> None:
         await release(lease, client, watch.leader())
 
 
-async def release(lease: Lease, client: ConfmanClient, leader: str | None) -> None:
+async def release(lease: Lease, client: ClusterClient, leader: str | None) -> None:
     say(f"released: {await lease.release(client, lambda: leader)}")
 
 

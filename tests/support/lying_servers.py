@@ -27,7 +27,7 @@ class Whole(Trio):
         self.unreadable: set[int] = set()
         """Nodes whose entries of the tier can't be read."""
 
-    def hide(self, namespace: str, key: str, value: str) -> None:
+    def redact(self, namespace: str, key: str, value: str) -> None:
         """Absent when a verification reads it, there when somebody reads it once more."""
         self.lose(namespace, key, 0, 1, 2)
         self.hidden[namespace, key] = value

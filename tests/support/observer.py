@@ -62,7 +62,7 @@ class Exchange(asyncio.Protocol):
         if self._answer is not None and not self._answer.done():
             self._answer.set_exception(ConnectionResetError())
 
-    async def ask(self, request: bytes) -> tuple[int, float]:
+    async def send_request(self, request: bytes) -> tuple[int, float]:
         """Send it; gives the answer's status and the moment at which the whole answer was there."""
         if self.transport is None:
             raise ConnectionResetError
@@ -109,7 +109,7 @@ class Node:
         request = f"PUT {path} HTTP/1.1\r\n{self._head}Content-Length: {len(body)}\r\n\r\n{body}".encode()
         exchange = await self._connection()
         try:
-            answer = await exchange.ask(request)
+            answer = await exchange.send_request(request)
         except BaseException:
             exchange.close()
             raise

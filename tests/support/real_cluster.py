@@ -103,7 +103,7 @@ class RealCluster:
         """Each node's word."""
         return {url: health(url, 2.0) for url in NODES}
 
-    def agreed(self) -> str | None:
+    def on_agreement(self) -> str | None:
         """The leader, when all nodes are ready, in one term, and name it."""
         states = self.states()
         leaders = {state.leader for state in states.values()}
@@ -114,7 +114,7 @@ class RealCluster:
 
     def wait_agreed(self) -> str:
         """Wait until all three nodes agree; gives the leader."""
-        return wait_for(self.agreed, f"all nodes agree on a leader, {self.states()}", AGREE_S)
+        return wait_for(self.on_agreement, f"all nodes agree on a leader, {self.states()}", AGREE_S)
 
     def other_leader(self, former: str) -> str | None:
         """A node other than ``former`` that says it leads."""
@@ -136,7 +136,7 @@ class RealCluster:
             found |= {name for name in names if name.startswith("bench-")}
         return sorted(found)
 
-    def warm(self, writes: int) -> None:
+    def warmup_over(self, writes: int) -> None:
         """Reads, and ``writes`` writes by each node, until .NET has compiled what they need: a cold node is silent for
         seconds at its first ones."""
         leader = self.wait_agreed()

@@ -71,12 +71,12 @@ class Replay:
                 log.observe(view.view(at))
                 for fact in facts:
                     self.facts.append(fact)
-                    reported += self.meter.fact(fact)
+                    reported += self.meter.on_fact(fact)
                 self.meter.polled(what)
-                self.meter.agreed(view.agreed_on, view.agreed_since)
-                self.meter.viewed(view.view(at))
+                self.meter.on_agreement(view.agreed_on, view.agreed_since)
+                self.meter.on_view(view.view(at))
             elif kind == 4:
-                self.meter.reads(*what)
+                self.meter.add_reads(*what)
             elif kind == 6:
                 self.meter.load_changed(what)
             else:

@@ -12,7 +12,7 @@ from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.cluster.watch_mode import WatchPace, WatchUse
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.generator_use import GeneratorUse, Used
+from confman_tui.load.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.histogram import LatencyCounts, encode, percentiles_us
 from confman_tui.load.run_model import Cause, NodeOutcome, SecondSample
 from confman_tui.results.files.timeline_csv import TimelineWriter, election_mark, fault_mark
@@ -125,7 +125,7 @@ def timeline(path: Path, *, seconds: int = 60, reads: bool = False, mark: str = 
         marks += [election_mark(event)] if second == 22 else []
         marks += ["restart 127.0.0.1:6100 (drill)"] if second == 38 else []
         marks += [mark] if mark and second == 5 else []
-        writer.row(sample, _view(second), marks, without_writes=20 <= second <= 22)
+        writer.append_row(sample, _view(second), marks, without_writes=20 <= second <= 22)
     writer.close()
     return whole, counts[0], counts[1]
 
@@ -168,13 +168,17 @@ def figures(took: Counter[int], reads: int, writes: int, seconds: int = 60, **ch
         nodes_read=3,
         nodes=3,
     )
-    gauges = {"engine_cpu": Used(0.31, 0.44), "machine_cpu": Used(0.72, 0.9), "hub_lag_ms": Used(0.4, 3.1)}
+    gauges = {
+        "engine_cpu": MeanAndMax(0.31, 0.44),
+        "machine_cpu": MeanAndMax(0.72, 0.9),
+        "hub_lag_ms": MeanAndMax(0.4, 3.1),
+    }
     base = result(outcome=totals, elections=(the_election(),), verification=verified)
     return replace(
         base,
         duration_s=float(seconds),
         fsync=False,
-        generator=GeneratorUse(gauges, {}, {node: Used(0.2, 0.4) for node in NODES}),
+        generator=GeneratorUse(gauges, {}, {node: MeanAndMax(0.2, 0.4) for node in NODES}),
         watch=WatchUse(WatchPace(), polls=900, probe_writes=40, alert_s=6.0),
     )
 

@@ -10,12 +10,12 @@ from typing import Any
 from confman_tui.clients.metrics.activity import Durations, NodeActivity
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
-from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.node_return import NodeRecovery
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.run_model import Cause, NodeOutcome, Opening, RunOutcome, SecondSample
+from confman_tui.load.run_model import Cause, NodeOutcome, OpeningSeconds, RunOutcome, SecondSample
 from confman_tui.results.account import outages_by_elections
-from confman_tui.results.model import ScenarioResult, Series, SeriesKind, SeriesPoint
-from confman_tui.results.statistics.repeats import combined
+from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
+from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.settings import Settings, resolve
 
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")
@@ -74,9 +74,9 @@ def node_activity(**changes: Any) -> NodeActivity:
     return replace(base, **changes)
 
 
-def node_return(**changes: Any) -> NodeReturn:
+def node_return(**changes: Any) -> NodeRecovery:
     """A paused leader that came back, and cost the others something."""
-    base = NodeReturn(
+    base = NodeRecovery(
         node=NODES[0],
         at=START + 9,
         fault=FaultKind.PAUSE,
@@ -189,9 +189,9 @@ def view(states: tuple[NodeState, ...] = (NodeState.LEADER, NodeState.FOLLOWER, 
     return ClusterView(START, nodes, NODES[0], 6)
 
 
-def opening(**changes: Any) -> Opening:
+def opening(**changes: Any) -> OpeningSeconds:
     """First seconds that were slower than the rest."""
-    base = Opening(
+    base = OpeningSeconds(
         seconds=2.0,
         ok=100,
         failures=3,
@@ -228,21 +228,21 @@ def run(rate: float, name: str = "read-10u", *, p99_us: int | None = 9_000, **ch
 def repeated(rates: Sequence[float], name: str = "read-10u") -> ScenarioResult:
     """Runs of one scenario, one after the other."""
     runs = [run(rate, name) for rate in rates]
-    return reduce(combined, runs)
+    return reduce(merge_repeats, runs)
 
 
-def user_series(rates: Mapping[int, float], **changes: Any) -> Series:
+def user_series(rates: Mapping[int, float], **changes: Any) -> RunSeries:
     """read-10u with more and more users, of 5 s each."""
     points = tuple(SeriesPoint(users, (replace(run(rate), users=users),)) for users, rate in rates.items())
-    base = Series(SeriesKind.USERS, ("read-10u",), "small", 5.0, tuple(rates), points)
+    base = RunSeries(SeriesKind.USERS, ("read-10u",), "small", 5.0, tuple(rates), points)
     return replace(base, **changes)
 
 
-def sweep(sizes: Sequence[int] = (100, 1000, 5000, 10_000)) -> Series:
+def sweep(sizes: Sequence[int] = (100, 1000, 5000, 10_000)) -> RunSeries:
     """A sweep over a cluster whose reads grow by 0.6 ms per 1,000 entries at the median, and whose writes don't."""
     points = []
     for size in sizes:
         read = replace(run(300, "read-1u", p99_us=round(6_000 + 1.8 * size)), users=1, entries_before=size)
         write = replace(run(13, "write-1u", p99_us=24_000), users=1, entries_before=size)
         points.append(SeriesPoint(size, (read, write)))
-    return Series(SeriesKind.ENTRIES, ("read-1u", "write-1u"), "small", 5.0, tuple(sizes), tuple(points))
+    return RunSeries(SeriesKind.ENTRIES, ("read-1u", "write-1u"), "small", 5.0, tuple(sizes), tuple(points))

@@ -43,7 +43,9 @@ class Connection:
         self._head = f"Host: {self.host}:{self.port}\r\nX-Api-Key: {api_key}\r\nContent-Type: application/json\r\n"
         self._streams: tuple[asyncio.StreamReader, asyncio.StreamWriter] | None = None
 
-    async def ask(self, method: str, path: str, body: str = "", timeout_s: float = TIMEOUT_S) -> tuple[int, Any]:
+    async def send_request(
+        self, method: str, path: str, body: str = "", timeout_s: float = TIMEOUT_S
+    ) -> tuple[int, Any]:
         """Status and JSON of the answer; OSError, ValueError or TimeoutError without one."""
         try:
             async with asyncio.timeout(timeout_s):
@@ -92,7 +94,7 @@ class ReturnObserver:
         while True:
             sent = now()
             try:
-                status, document = await connection.ask("GET", "/health/ready")
+                status, document = await connection.send_request("GET", "/health/ready")
                 said = document["cluster"]
                 leader = (said["leader"] or "").rstrip("/")
                 self.health.append((node, sent, now(), status == 200, said["role"], leader, said["term"]))
@@ -106,7 +108,7 @@ class ReturnObserver:
         while True:
             sent = now()
             try:
-                status, document = await connection.ask("GET", PATH)
+                status, document = await connection.send_request("GET", PATH)
                 if status == 200:
                     self.reads.append((node, sent, now(), int(document["value"])))
             except (OSError, ValueError, TimeoutError, EOFError):
@@ -121,7 +123,7 @@ class ReturnObserver:
             number += 1
             try:
                 body = json.dumps({"value": str(number)})
-                status, _ = await connections[0].ask("PUT", PATH, body, WRITE_TIMEOUT_S)
+                status, _ = await connections[0].send_request("PUT", PATH, body, WRITE_TIMEOUT_S)
             except (OSError, ValueError, TimeoutError, EOFError):
                 status = 0
             if status == 200:

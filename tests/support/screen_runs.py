@@ -15,9 +15,16 @@ from confman_tui.results.account import outages_by_elections
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.files.series_files import save_series
 from confman_tui.results.files.summary import save_result
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series
-from confman_tui.results.store.manifest import Cluster, Figures, Machine, Manifest, Watch, write_manifest
-from confman_tui.results.store.measured import figures_of
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.store.manifest import (
+    ClusterInfo,
+    Machine,
+    Manifest,
+    ManifestMetrics,
+    MonitoringInfo,
+    write_manifest,
+)
+from confman_tui.results.store.measured import scenario_run_metrics
 from confman_tui.results.store.run_folder import RunFolder, id_for
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import ClusterChanged, Event
@@ -44,10 +51,10 @@ def manifest(name: str = "write-10u", started: float = START, **changes: Any) ->
         "payload_bytes": 1024,
         "entries_before": 100,
         "request_timeout_s": 2.0,
-        "watch": Watch(poll_s=0.25, alert_s=0.02, probe_s=None),
+        "watch": MonitoringInfo(poll_s=0.25, alert_s=0.02, probe_s=None),
         "versions": {"confman-tui": "0.1.0", "python": "3.11.9"},
         "machine": Machine(cores=2, model="a processor", memory_bytes=8 * 1024**3, kernel="Linux 6.1", python="3.11.9"),
-        "cluster": Cluster(nodes=screen_story.NODES, entry=screen_story.NODES[0], demo=True, fsync=False),
+        "cluster": ClusterInfo(nodes=screen_story.NODES, entry=screen_story.NODES[0], demo=True, fsync=False),
         "git_commit": "0123456789abcdef0123",
         "git_branch": "main",
     } | changes  # fmt: skip
@@ -87,7 +94,7 @@ def keep(
     if made is not None:
         changes = {
             "started": made.outcome.started,
-            "figures": figures_of(made),
+            "figures": scenario_run_metrics(made),
             "stopped_early": made.outcome.stopped_early,
             "name": made.name,
         } | changes
@@ -105,13 +112,13 @@ def keep(
 
 def keep_drill(output_dir: Path, ended: DrillEnded, started: float = START) -> Manifest:
     """Keep a drill."""
-    figures = Figures(elections=len(ended.rounds), lost=0, verdict=ended.verdict)
+    figures = ManifestMetrics(elections=len(ended.rounds), lost=0, verdict=ended.verdict)
     folder = RunFolder(output_dir, manifest("drill", started, kind="drill", figures=figures))
     save_drill(ended, folder.path, "small", result_samples.CLUSTER)
     return folder.manifest
 
 
-def keep_series(output_dir: Path, series: Series, started: float = START) -> Manifest:
+def keep_series(output_dir: Path, series: RunSeries, started: float = START) -> Manifest:
     """Keep a series or sweep."""
     kind = "sweep" if series.kind == "entries" else "series"
     folder = RunFolder(output_dir, manifest("read-10u_users", started, kind=kind, users=None))
@@ -126,13 +133,17 @@ def keep_watch(output_dir: Path) -> Manifest:
         found: list[Event] = [ClusterChanged(view_of(states, at), 0.0)]
         HealthMonitor(LIMITS, found.append).refresh(view_of(states, at))
         events += [(at, event) for event in found]
-    return keep(output_dir, None, events, name="watch", kind="watch", ended=START + 30, figures=Figures(state="passed"))
+    return keep(
+        output_dir, None, events, name="watch", kind="watch", ended=START + 30, figures=ManifestMetrics(state="passed")
+    )
 
 
 def keep_many(output_dir: Path, count: int) -> None:
     """Keep ``count`` runs, one a minute, without their files."""
     for number in range(count):
-        made = manifest(started=START - 60.0 * number, figures=Figures(requests=1500, failed=0, rps=100.0 + number % 7))
+        made = manifest(
+            started=START - 60.0 * number, figures=ManifestMetrics(requests=1500, failed=0, rps=100.0 + number % 7)
+        )
         folder = output_dir / "runs" / made.id
         folder.mkdir(parents=True)
         write_manifest(folder, made)

@@ -9,7 +9,7 @@ from hdrh.histogram import HdrHistogram
 
 from confman_tui.cluster.elections import Election, Fault, FaultKind, WriteWindow
 from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState, NodeView
-from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.node_return import NodeRecovery
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause, NodeOutcome, RunOutcome, SecondSample
 from confman_tui.load.saturation import GeneratorBound, GeneratorSample
@@ -36,7 +36,7 @@ from confman_tui.session.events import (
     WindowClosed,
     WritesAcknowledged,
 )
-from confman_tui.settings.fault_kinds import HURTING
+from confman_tui.settings.fault_kinds import ALL_FAULTS
 
 START = 1_764_000_000.0
 """2025-11-24 16:00:00 UTC."""
@@ -50,7 +50,7 @@ def nodes_of(count: int) -> tuple[str, ...]:
 
 def configuration(nodes: tuple[str, ...] = NODES, *, demo: bool = True) -> ConfigurationChanged:
     """The demo cluster, tier small."""
-    return ConfigurationChanged("small", 5, 20, 1024, None, None, nodes[0], nodes, demo, HURTING if demo else ())
+    return ConfigurationChanged("small", 5, 20, 1024, None, None, nodes[0], nodes, demo, ALL_FAULTS if demo else ())
 
 
 def view(
@@ -255,7 +255,7 @@ def drill(at: float, rounds: int) -> list[Event]:
             (tenth / 10, 0 if 0 <= tenth < 16 else 20 + tenth % 3) for tenth in range(-30, 60)
         )  # fmt: skip
         costly = number == 2
-        back = NodeReturn(
+        back = NodeRecovery(
             fault.node, fault.at + 9, fault.kind, "drill", 9.0, 0.3 * number, 0.4 * number, 0.42 * number, 0.06,
             1.4 if costly else 0.0, 0.62 if costly else None, 53.0 if costly else None, 3 if costly else 0, over=True,
         )  # fmt: skip

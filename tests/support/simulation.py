@@ -15,16 +15,16 @@ from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
-from confman_tui.faults.lifecycle import Limits
-from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.lifecycle import FaultTimeLimits
+from confman_tui.faults.node_return import NodeRecovery
 from confman_tui.faults.report import faults_finding
-from confman_tui.faults.return_meter import ReturnMeter
+from confman_tui.faults.return_meter import RecoveryTimer
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import DrillRound, Event
 from confman_tui.session.monitors.fault_tracker import FaultTracker
-from confman_tui.settings.fault_kinds import ENDS_PROCESS, UNDONE_BY, WORSE_LINKS
+from confman_tui.settings.fault_kinds import DEGRADES_LINKS, ENDS_PROCESS, UNDONE_BY
 from confman_tui.settings.fault_means import FaultMeans
 from tests.support.operations import register_read, register_write
 
@@ -76,10 +76,10 @@ class SimulatedHost:
         self.finished = 0
         self.writes = WriteStream()
         self.machine = ViewMachine(NODES)
-        self.log = FaultLog(self.view, Limits(wait_s))
+        self.log = FaultLog(self.view, FaultTimeLimits(wait_s))
         self.meter = ElectionMeter(self.log, self.writes)
-        self.returns = ReturnMeter(self.writes)
-        self.node_returns: list[NodeReturn] = []
+        self.returns = RecoveryTimer(self.writes)
+        self.node_returns: list[NodeRecovery] = []
         self.commands: dict[FaultKind, Command] = {FaultKind.STOP: Command(0.1, 0.05)}
         self.events: list[Event] = []
         self.most_down = 0
@@ -104,17 +104,17 @@ class SimulatedHost:
     def election_of(self, fault: Fault) -> Election | None:
         return next((one for one in reversed(self.elections) if one.fault == fault), None)
 
-    def unfinished(self) -> Election | None:
+    def current_election(self) -> Election | None:
         return self.meter.unfinished()
 
-    def return_of(self, ended: Fault) -> NodeReturn | None:
+    def recovery_after(self, ended: Fault) -> NodeRecovery | None:
         return next((one for one in reversed(self.node_returns) if (one.node, one.at) == (ended.node, ended.at)), None)
 
     async def sleep(self, seconds: float) -> None:
         for _ in range(max(1, round(seconds / STEP))):
             self._step()
 
-    async def watch_closely(self, reason: str) -> None:
+    async def start_fast_polling(self, reason: str) -> None:
         """Polls have one interval here."""
 
     def prepare(self, node: str) -> None:
@@ -152,7 +152,7 @@ class SimulatedHost:
                 self.due.append((self.clock + self.return_s, lambda: self._answers_again(node)))
             return
         self.faults.append(Fault(kind, node, self.clock))
-        if kind in WORSE_LINKS:
+        if kind in DEGRADES_LINKS:
             self.worse.add(node)
             return
         self.down[node] = kind
@@ -213,10 +213,10 @@ class SimulatedHost:
             poll = Poll(node, at, self.clock, PollKind.ANSWER, ready, role, named, self.term)
         facts = self.machine.apply(poll)
         self.tracker.on_view(self.view)
-        self.meter.viewed(self.view)
+        self.meter.on_view(self.view)
         for fact in facts:
-            self._record(self.meter.fact(fact))
-        self.meter.agreed(self.machine.agreed_on, self.machine.agreed_since)
+            self._record(self.meter.on_fact(fact))
+        self.meter.on_agreement(self.machine.agreed_on, self.machine.agreed_since)
         self.returns.polled(poll, self.view)
         if poll.ready and self.leader is not None:
             self._read(node, self.leader)
@@ -224,11 +224,13 @@ class SimulatedHost:
     def _read(self, node: str, leader: str) -> None:
         """A register is written and read there."""
         at, value = self.clock - 0.001, self.steps
-        self.returns.operation(register_write("register", value, at, at, leader, WriteOutcome.ACKNOWLEDGED))
-        self.returns.operation(register_read("register", node, node, at, self.clock, WriteOutcome.ACKNOWLEDGED, value))
+        self.returns.on_operation(register_write("register", value, at, at, leader, WriteOutcome.ACKNOWLEDGED))
+        self.returns.on_operation(
+            register_read("register", node, node, at, self.clock, WriteOutcome.ACKNOWLEDGED, value)
+        )
 
     def _record(self, elections: tuple[Election, ...]) -> None:
         for election in elections:
             self.elections = [one for one in self.elections if one.origin != election.origin]
             self.elections.append(election)
-            self.returns.election(election, over=True)
+            self.returns.on_election(election, over=True)

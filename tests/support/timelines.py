@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from confman_tui.cluster.polling import DEADLINE_S, parse_answer
+from confman_tui.cluster.polling import DEADLINE_S, parse_response
 from confman_tui.cluster.states import Fact, Poll, PollKind
 
 DATA = Path(__file__).parent.parent / "data"
@@ -39,7 +39,7 @@ def _poll(node: str, sent: float, recorded: Any) -> Poll:
         return failure(node, sent, _FAILURES[recorded])
     status, word, cluster = recorded
     body = json.dumps({"status": word, "timestamp": "", "cluster": cluster}).encode()
-    return parse_answer(node, sent, sent + FAST, status, body)
+    return parse_response(node, sent, sent + FAST, status, body)
 
 
 def expand(changes: Sequence[Change], until: float, every_s: float) -> list[Poll]:

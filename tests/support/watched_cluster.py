@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from types import TracebackType
 
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.cluster.polling import Poller
 from confman_tui.cluster.states import Fact, NodeState, Poll
 from confman_tui.cluster.view import ViewMachine
@@ -59,6 +59,6 @@ class Watch:
 
 
 @asynccontextmanager
-async def watched_client(nodes: tuple[str, ...], key: str = ADMIN) -> AsyncIterator[tuple[ConfmanClient, Watch]]:
-    async with Watch(nodes) as watch, ConfmanClient(key, nodes=nodes) as client:
+async def watched_client(nodes: tuple[str, ...], key: str = ADMIN) -> AsyncIterator[tuple[ClusterClient, Watch]]:
+    async with Watch(nodes) as watch, ClusterClient(key, nodes=nodes) as client:
         yield client, watch

@@ -54,7 +54,7 @@ def test_what_recorded_answers_mean(case, meanings):
         (504, "", Meaning.FOREIGN),
     ],
 )
-def test_a_503_or_504_leaves_the_fate_of_a_write_open(code, title, meaning):
+def test_a_503_or_504_makes_a_write_indeterminate(code, title, meaning):
     body = json.dumps({"title": title}).encode() if title else b"<html>"
     assert CONFMAN.outcome(code, body) == (meaning, False, title)
 

@@ -131,7 +131,7 @@ def poll(reader, answers):
     return status, asked
 
 
-def test_a_calm_server_is_only_asked_who_leads_and_a_change_shows_in_the_same_poll():
+def test_a_stable_server_is_polled_only_for_its_leader_and_a_change_shows_at_once():
     reader, answers = CONSUL.status_reader(), healthy()
     first, asked = poll(reader, answers)
     assert (first.ready, first.leader, asked) == (True, "127.0.0.1:8313", [SELF, SERVERS])

@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.clients.answers import Answer, error_of
+from confman_tui.clients.answers import NodeResponse, error_of
 from confman_tui.clients.api import RETRYABLE
 from confman_tui.systems import ETCD, SYSTEMS
 from confman_tui.systems.interface import Meaning, StatusError
@@ -25,7 +25,7 @@ CONSUL = SYSTEMS["consul"]
 def test_transient_errors_are_retried(system, status, body, not_done):
     outcome = system.outcome(status, body)
     assert outcome.not_done is not_done
-    assert isinstance(error_of(Answer("n", status, body, False, outcome), "n", system), RETRYABLE)
+    assert isinstance(error_of(NodeResponse("n", status, body, False, outcome), "n", system), RETRYABLE)
 
 
 def test_the_connection_limit_is_named():

@@ -19,8 +19,8 @@ from confman_tui.session.events import (
 )
 from confman_tui.tui import verdict
 from confman_tui.tui.charts.axis import TimeWindow
-from confman_tui.tui.colours import Look
-from confman_tui.tui.run_screen import finish
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.run_screen import run_and_report
 from confman_tui.tui.text import line
 from tests.support import screen_story
 from tests.support.fake_session import FakeSession
@@ -88,7 +88,7 @@ async def test_a_late_phantom_changes_the_verdict_the_row_and_the_exit_code(tmp_
 
 
 @pytest.mark.heavy
-async def test_something_new_takes_its_place(tmp_path):
+async def test_a_new_run_replaces_the_last_result(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 60.0)
         await board.emit(
@@ -110,7 +110,7 @@ async def test_changes_of_the_cluster_are_shown_at_once_on_timeline_and_graphs(t
 
 
 @pytest.mark.heavy
-async def test_a_person_who_looks_elsewhere_is_not_moved(tmp_path):
+async def test_a_scrolled_view_is_not_fitted_to_the_run(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await board.play(screen_story.election_run(START))
         await board.press("plus", "plus", "left")
@@ -148,10 +148,10 @@ def test_a_fitted_window_can_be_left_by_every_key():
 def test_a_held_view_keeps_the_run_while_another_begins():
     window = TimeWindow(60.0)
     window.fit("write-10u", 1000.0, 1020.0)
-    window.hold(1100.0)
+    window.freeze(1100.0)
     window.go_live()
     assert window.axis(1200.0).end < 1025.0
-    window.release()
+    window.unfreeze()
     assert window.live
 
 
@@ -197,7 +197,7 @@ class Farewell:
 
         run = app.run
         self.monkeypatch.setattr(app, "run", lambda: run(headless=True, size=(80, 24), auto_pilot=use))
-        finish(app)
+        run_and_report(app)
         said = self.capsys.readouterr()
         return said.out + said.err
 
@@ -228,5 +228,5 @@ def test_at_80_columns_a_warning_leaves_room_for_downtime_and_stall():
     made = screen_story.result("write-10u", 10, START + 46, END)
     outcome = replace(made.outcome, client_stall_s=23.39, stalled_users=10, stopped_early=True)
     made = replace(made, outcome=outcome, elections=(election,), outages=outages_by_elections((election,)))
-    said = line(78, verdict.parts(made, made.name, Look(True)), gap=" · ").plain
+    said = line(78, verdict.parts(made, made.name, ThemeStyles(True)), gap=" · ").plain
     assert said.strip() == "■ write-10u passed (warnings) · 1.62 s write downtime · client stall 23.39 s"

@@ -11,8 +11,8 @@ from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, Scena
 from confman_tui.settings.scenarios import CATALOGUE, suite
 from confman_tui.systems import CONFMAN, ETCD
 from confman_tui.tui import updates
-from confman_tui.tui.colours import Look
-from confman_tui.tui.state import initial
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.state import initial_state
 from confman_tui.tui.widgets.last_run import batch_parts
 from confman_tui.workloads.support import unsupported_scenarios
 from tests.support import screen_story
@@ -24,14 +24,14 @@ NAMES = [one.name for one in suite()]
 
 def banner(count=5, **first):
     """The banner after so many of the default scenarios; ``first``: changes to the first one's result."""
-    state = initial(CATALOGUE)
-    updates.asked(state, NAMES)
+    state = initial_state(CATALOGUE)
+    updates.queue_scenarios(state, NAMES)
     for name in NAMES[:count]:
-        assert batch_parts(state, Look(True)) == []
+        assert batch_parts(state, ThemeStyles(True)) == []
         result = screen_story.result(name, 10, START, START + 15)
         updates.apply(state, ScenarioEnded(replace(result, **first) if name == NAMES[0] else result), START)
     updates.apply(state, PhaseChanged(Phase.IDLE, START), START)
-    return " · ".join(part.text for part in batch_parts(state, Look(True)))
+    return " · ".join(part.text for part in batch_parts(state, ThemeStyles(True)))
 
 
 def test_the_banner_has_the_elections_of_earlier_scenarios():

@@ -6,14 +6,14 @@ import pytest
 from textual.widgets import Input
 
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
-from confman_tui.results.model import Series, SeriesKind, SeriesPoint
+from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from confman_tui.results.reports.building import report_of
 from confman_tui.results.reports.model import RunData
-from confman_tui.results.thresholds.evaluation import judged
+from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, SeriesEnded, SeriesStepEnded
 from confman_tui.tui import verdict
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import line
 from tests.support import result_samples
 from tests.support.screen import open_screen
@@ -25,11 +25,11 @@ pytestmark = pytest.mark.heavy
 def search(rates, next_rate):
     points, trials = [], []
     for rate in rates:
-        threshold = judged(parse("write.p(99)<50ms"), rate * 400.0)
+        threshold = check_value(parse("write.p(99)<50ms"), rate * 400.0)
         points.append(SeriesPoint(rate, (result_samples.result(rate=rate, elections=(), thresholds=(threshold,)),)))
         trials.append(Trial(rate, TrialOutcome.OVERLOADED if threshold.failed else TrialOutcome.SUSTAINED))
     found = Capacity("p99 < 50 ms", "writes/s", tuple(trials), next_rate)
-    return Series(SeriesKind.CAPACITY, ("write-10u",), "small", 10.0, tuple(rates), tuple(points), capacity=found)
+    return RunSeries(SeriesKind.CAPACITY, ("write-10u",), "small", 10.0, tuple(rates), tuple(points), capacity=found)
 
 
 async def test_z_starts_a_search_whose_curve_grows(tmp_path):
@@ -72,5 +72,5 @@ def test_its_report_begins_with_the_rate():
 
 def test_a_narrow_line_keeps_the_rate_and_drops_what_follows_it():
     ended = search([100, 100, 200], None)
-    said = line(58, verdict.parts(ended, "capacity", Look(True)), gap=" · ").plain
+    said = line(58, verdict.parts(ended, "capacity", ThemeStyles(True)), gap=" · ").plain
     assert said.strip() == "✓ capacity passed · sustains 100 writes/s at p99 < 50 ms"

@@ -6,8 +6,8 @@ import pytest
 
 from confman_tui.results.model import Change, Comparison
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ScenarioStarted
-from confman_tui.tui.colours import Look
-from confman_tui.tui.widgets.change import change_style, change_words
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.widgets.change import change_style, format_change
 from confman_tui.tui.widgets.scenario_table import columns_for
 from tests.support import screen_story
 from tests.support.screen import open_screen
@@ -29,8 +29,8 @@ def change(share, noise):
     ],
 )
 def test_noise_is_grey_and_a_difference_has_an_arrow(made, words, grey):
-    look = Look(True)
-    assert change_words(made) == words
+    look = ThemeStyles(True)
+    assert format_change(made) == words
     assert (change_style(made, look) == look.dim) is grey
 
 

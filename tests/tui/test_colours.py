@@ -8,7 +8,7 @@ from rich.color import ColorSystem
 
 from confman_tui.cluster.states import NodeState
 from confman_tui.tui.charts.palette import term_color
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from tests.support import screen_story
 from tests.support.colour_vision import EYES, GROUNDS, contrast, distance
 from tests.support.screen import open_screen
@@ -24,7 +24,7 @@ FRAME = set("╭╮╰╯─│▁▔▎▊")
 @pytest.mark.parametrize("eye", EYES)
 @pytest.mark.parametrize("dark", [True, False])
 def test_important_colours_can_be_distinguished(eye, dark):
-    look = Look(dark)
+    look = ThemeStyles(dark)
     meanings = {
         "serves": look.state(NodeState.LEADER),
         "follows": look.state(NodeState.FOLLOWER),
@@ -48,7 +48,7 @@ def test_a_term_can_be_distinguished_from_the_next(eye, dark):
 
 @pytest.mark.parametrize("dark", [True, False])
 def test_every_colour_can_be_read_on_its_ground(dark):
-    look = Look(dark)
+    look = ThemeStyles(dark)
     colors = {look.state(state) for state in NodeState} | {look.dim, look.text, look.good, look.warn, look.alarm}
     for color in colors | {term_color(term, dark) for term in range(6)}:
         assert contrast(color, GROUNDS[dark]) >= READABLE, f"{color} on {GROUNDS[dark]}"
@@ -108,7 +108,7 @@ def hidden_texts(board, box):
             if style is not None and "@mouse.down" in style.meta:
                 continue  # a scrollbar
             if letters and style is not None and style.color is not None and style.bgcolor is not None:
-                ink, ground = (c.downgrade(ColorSystem.STANDARD).number for c in (style.color, style.bgcolor))
+                ink, ground = (c.downgrade(ColorSystem.STANDARD).role_number for c in (style.color, style.bgcolor))
                 if ink == ground:
                     hidden.append(f"{text!r} in {style}")
     return hidden

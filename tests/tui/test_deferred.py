@@ -11,7 +11,7 @@ async def test_a_key_for_a_run_is_kept_until_the_data_is_there(tmp_path):
         await board.emit(PhaseChanged(Phase.SEEDING, board.clock.now))
         await board.press("2")
         assert board.asked("run_scenarios") == [("run_scenarios", ("write-10u",))]
-        assert board.app.state.waiting == (), "the session says whether it is kept"
+        assert board.app.state.pending_scenarios == (), "the session says whether it is kept"
         await board.emit(RunDeferred(("write-10u",), board.clock.now))
         assert board.toasts() == ["write-10u starts after seeding; F9 cancels it."]
         row = board.app.state.rows["write-10u"]
@@ -21,7 +21,7 @@ async def test_a_key_for_a_run_is_kept_until_the_data_is_there(tmp_path):
         await board.emit(RunDeferred(("write-10u", "read-1u"), board.clock.now))
         assert "next: write-10u and 1 more" in board.text()
         await board.emit(DeferredRunDropped(("write-10u", "read-1u"), board.clock.now, "stopped"))
-        assert board.app.state.waiting == ()
+        assert board.app.state.pending_scenarios == ()
         assert [row.status] == [RowStatus.NEVER]
         assert board.toasts()[-1] == "2 scenarios will not start: stopped."
         assert "2 scenarios will not start: stopped" in board.text()

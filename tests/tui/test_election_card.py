@@ -9,9 +9,9 @@ from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, FactObserved
 from confman_tui.tui import election_card
 from confman_tui.tui.charts.palette import role_colors
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.log import Topic
-from confman_tui.tui.state import initial
+from confman_tui.tui.state import initial_state
 from confman_tui.tui.updates import apply
 from tests.support import screen_story
 from tests.support.screen import open_screen
@@ -19,7 +19,7 @@ from tests.support.screen import open_screen
 T = screen_story.START
 NODES = screen_story.NODES
 NAMES = {NODES[0]: ":6100", NODES[1]: ":6200", NODES[2]: ":6300"}
-LOOK = Look(True)
+LOOK = ThemeStyles(True)
 
 
 def measured():
@@ -27,7 +27,7 @@ def measured():
 
 
 def played(until=1e12):
-    state = initial([])
+    state = initial_state([])
     for at, event in screen_story.election_run(T):
         if at > until:
             break
@@ -41,11 +41,11 @@ def test_the_bar_is_to_scale_and_each_step_has_its_seconds():
     runs = {glyph: bar.plain.count(glyph) for glyph in "░▒▓█▃"}
     assert bar.plain == "░" * 2 + "▒" * 24 + "▓" * 4 + "█" * 2 + "▃" * 16
     assert sum(runs.values()) == 48
-    words = "  ".join(line.plain for line in election_card.step_words(election, 200, LOOK))
+    words = "  ".join(line.plain for line in election_card.step_lines(election, 200, LOOK))
     assert (
         words == "░ leader lost 0.10 s  ▒ leader named 1.30 s  ▓ elected 1.50 s  █ write ok 1.62 s  ▃ 90 % rate 2.40 s"
     )
-    assert election_card.bar(election, 48, LOOK, whole_s=4.8).cell_length == 24, "to the scale of others"
+    assert election_card.bar(election, 48, LOOK, full_bar_s=4.8).cell_length == 24, "to the scale of others"
 
 
 def test_a_step_that_polls_showed_after_the_first_write_does_not_lengthen_the_outage():
@@ -53,7 +53,7 @@ def test_a_step_that_polls_showed_after_the_first_write_does_not_lengthen_the_ou
     bar = election_card.bar(late, 32, LOOK)
     assert "█" not in bar.plain
     assert bar.plain == "░" * 2 + "▒" * 24 + "▓" * 6
-    assert "elected 2.00 s" in election_card.step_words(late, 200, LOOK)[0].plain
+    assert "elected 2.00 s" in election_card.step_lines(late, 200, LOOK)[0].plain
 
 
 def test_an_election_in_progress_grows_and_names_its_next_step():
@@ -135,10 +135,10 @@ def test_an_election_has_one_card_from_its_first_step_to_its_recovery():
                    recover90_s=None, without_writes_s=None)  # fmt: skip
     apply(state, FactObserved(Fact(FactKind.LEADER_LOST, T + 50.4, NODES[0], 6)), T + 50.4)
     apply(state, ElectionAdvanced(lost), T + 50.4)
-    assert state.election_now == lost
+    assert state.ongoing_election == lost
     assert [line.ongoing for line in state.log.newest_first(None) if line.election] == [True]
     apply(state, ElectionMeasured(replace(done, recover90_s=None)), T + 52)
-    assert state.election_now is None
+    assert state.ongoing_election is None
     apply(state, ElectionMeasured(done), T + 53)
     cards = [line for line in state.log.newest_first(None) if line.election]
     assert [card.election for card in cards] == state.elections == [done]

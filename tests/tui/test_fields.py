@@ -68,7 +68,7 @@ def read_alike(dialog, key, file):
         flag = read(f"--{name}", lambda: resolve("bench", {name: text}, {}).settings)
         assert read(variable, lambda: resolve("bench", {}, {variable: text}).settings) == flag
         assert read(f"{file}: {name}", lambda: resolve("bench", {}, {}, file).settings) == flag
-        assert read(name, dialog.answer) == flag
+        assert read(name, dialog.read_form) == flag
 
     hold()
 

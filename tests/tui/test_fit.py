@@ -20,10 +20,10 @@ def test_the_axis_of_a_long_run_grows_with_it(planned_s):
 def test_a_held_view_keeps_its_run_when_the_next_one_starts():
     window = TimeWindow()
     window.current_run = CurrentRun("write-1u", 1000.0, 15.0)
-    window.hold(1010.0)
+    window.freeze(1010.0)
     window.current_run = CurrentRun("write-10u", 1020.0, 15.0)
     assert window.axis(1030.0).origin == 1000
-    window.release()
+    window.unfreeze()
     assert window.axis(1030.0).origin == 1020
 
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.load.generator_use import GeneratorUse, Used
+from confman_tui.load.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.saturation import GeneratorBound, GeneratorSample
 from confman_tui.session.events import (
     GeneratorLimitReached,
@@ -22,9 +22,13 @@ from tests.support.waiting import until
 REASON, ADVICE = "the load thread used 97 % of a core", "--workers 1 or more, or fewer users"
 BOUND = GeneratorBound(5, REASON, ADVICE)
 USE = GeneratorUse(
-    {"engine_cpu": Used(0.951, 0.972), "screen_lag_ms": Used(1.5, 12.25), "oldest_in_flight_s": Used(0.5, 1.25)},
-    {"worker-1": Used(0.5, 0.75)},
-    {screen_story.NODES[0]: Used(0.25, 0.5)},
+    {
+        "engine_cpu": MeanAndMax(0.951, 0.972),
+        "screen_lag_ms": MeanAndMax(1.5, 12.25),
+        "oldest_in_flight_s": MeanAndMax(0.5, 1.25),
+    },
+    {"worker-1": MeanAndMax(0.5, 0.75)},
+    {screen_story.NODES[0]: MeanAndMax(0.25, 0.5)},
 )
 
 
@@ -60,7 +64,7 @@ async def saturated(board):
 @pytest.mark.parametrize(
     "size", [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 50)])]
 )
-async def test_it_is_clear_at_once_who_is_the_limit(tmp_path, size):
+async def test_a_generator_bottleneck_is_shown_at_once(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await saturated(board)
         header = board.lines()[0]

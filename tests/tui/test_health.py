@@ -13,7 +13,7 @@ from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems.etcd_health import LIMITS
 from confman_tui.systems.vitals import Alarm, Vitals
 from confman_tui.tui.layout import watch_plan
-from confman_tui.tui.state import initial
+from confman_tui.tui.state import initial_state
 from confman_tui.tui.updates import apply
 from tests.support.health import URLS, poll_of, view_of
 from tests.support.screen import open_screen
@@ -90,11 +90,11 @@ def test_a_watch_fits_every_screen():
 @pytest.mark.parametrize(("members", "cleared"), [("Lff", True), ("Lfx", False)])
 def test_a_slow_disk_is_not_called_cleared_when_its_member_goes_down(members, cleared):
     events: list[Event] = []
-    monitor, state = HealthMonitor(LIMITS, events.append), initial([])
+    monitor, state = HealthMonitor(LIMITS, events.append), initial_state([])
     record = HealthRecord()
     for at, fsync_ms, view in ((100.0, 40.0, "Lff"), (101.0, 2.0 if cleared else 40.0, members)):
         monitor.tracker.take_scrape(NodeScrape(URLS[2], at, health=HealthMetrics(fsync_ms, 50, fsync_ms, 2**31)))
-        record.take(monitor.refresh(view_of(view, at)))
+        record.add(monitor.refresh(view_of(view, at)))
         apply(state, events[-1], at)
     assert seen_findings_table(record).rows[0][3] == ("cleared" if cleared else "not seen to clear")
     assert "WAL fsync p99 is 40.0 ms" in state.log.lines[0].text
@@ -102,7 +102,7 @@ def test_a_slow_disk_is_not_called_cleared_when_its_member_goes_down(members, cl
 
 
 def test_events_from_before_the_member_list_was_read_get_member_names():
-    state = initial([])
+    state = initial_state([])
     apply(state, FactObserved(Fact(FactKind.LEADER_SERVING, 90.0, URLS[0], 2)), 90.0)
     assert state.log.lines[0].text == ":6100 leads, term 2"
     for event in assessed(100.0):

@@ -81,4 +81,4 @@ async def test_an_hour_with_elections_grows_by_less_than_20_mb(tmp_path):
         row = board.app.state.rows["write-10u"]
         assert row.requests == sum(screen_story.sample(base + n, 200, failed=n % 3).ok + n % 3 for n in range(HOUR_S))
         assert len(board.app.state.elections) == HOUR_S // ELECTION_EVERY_S
-        assert board.app.state.log.total >= 7 * HOUR_S // ELECTION_EVERY_S
+        assert board.app.state.log.revision >= 7 * HOUR_S // ELECTION_EVERY_S

@@ -24,10 +24,10 @@ from confman_tui.session.events import (
     ScenarioEnded,
     ScenarioStarted,
 )
-from confman_tui.settings.fault_kinds import HURTING
+from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.settings.scenarios import CATALOGUE, suite
 from confman_tui.tui.app import ConfmanApp
-from confman_tui.tui.keys.availability import NOT_ALLOWED
+from confman_tui.tui.keys.availability import FAULTS_NOT_ALLOWED
 from confman_tui.tui.keys.table import ACTIONS, BY_ID, binding_ids
 from confman_tui.tui.log import Topic
 from confman_tui.tui.screens.asks import DrillDialog
@@ -192,7 +192,7 @@ async def test_faults_on_a_cluster_that_is_no_demo_need_the_flag(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await board.emit(*screen_story.found(demo=False))
         await board.press("k")
-        assert board.toasts() == [NOT_ALLOWED]
+        assert board.toasts() == [FAULTS_NOT_ALLOWED]
 
 
 async def test_p_pauses_the_leader_and_resumes_it(tmp_path):
@@ -355,7 +355,7 @@ async def test_a_drill_that_lacks_a_node_says_which(tmp_path):
         await board.press("e")
         assert board.toasts() == ["A drill needs every node: :6200 is down; r brings it back."]
         assert board.app.state.config is not None
-        await board.emit(replace(board.app.state.config, demo=False, faults=HURTING))
+        await board.emit(replace(board.app.state.config, demo=False, faults=ALL_FAULTS))
         await board.press("e")
         assert board.toasts()[-1] == "A drill needs every node: :6200 is down.", "whose is it?"
         await board.emit(FaultCaused(Fault(FaultKind.KILL, screen_story.NODES[1], board.clock.now)))
@@ -702,7 +702,7 @@ async def test_each_rounds_fault_is_named_whole(tmp_path):
 
 
 @pytest.mark.heavy
-async def test_a_nodes_return_is_shown_and_why_it_did_not_return(tmp_path):
+async def test_a_nodes_recovery_or_its_failure_is_shown(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.emit(screen_story.configuration())
         now = board.clock.now

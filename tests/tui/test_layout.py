@@ -5,9 +5,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.tui.layout import (
-    LEAST_GRAPH,
-    LEAST_HEIGHT,
-    LEAST_WIDTH,
+    MIN_GRAPH_ROWS,
+    MIN_HEIGHT,
+    MIN_WIDTH,
     CardStyle,
     plan,
     with_metrics,
@@ -28,7 +28,7 @@ def test_no_plan_exceeds_the_screen(width, height, nodes, scenarios):
     if made.graph_count:
         frames = 2 if made.framed else 0
         rows = made.graphs if made.graphs_beside else made.graphs // made.graph_count
-        assert rows - frames >= LEAST_GRAPH
+        assert rows - frames >= MIN_GRAPH_ROWS
 
 
 @given(st.integers(20, 300), st.integers(6, 120), st.integers(1, 9), st.integers(1, 12))
@@ -41,8 +41,8 @@ def test_the_row_of_thresholds_takes_no_more_than_there_is(width, height, nodes,
     assert made.graph_count == without.graph_count
 
 
-@given(st.integers(LEAST_WIDTH, 300), st.integers(LEAST_HEIGHT, 120), st.integers(1, 3))
-def test_from_the_least_size_on_all_that_matters_stands(width, height, nodes):
+@given(st.integers(MIN_WIDTH, 300), st.integers(MIN_HEIGHT, 120), st.integers(1, 3))
+def test_essential_panes_are_shown_from_the_minimum_size(width, height, nodes):
     made = plan(width, height, nodes, 6)
     assert made.cards >= 1
     assert made.graph_count >= 1
@@ -52,7 +52,7 @@ def test_from_the_least_size_on_all_that_matters_stands(width, height, nodes):
 
 @pytest.mark.parametrize("nodes", range(1, 10))
 def test_every_node_has_a_card_and_a_lane_on_the_least_screen(nodes):
-    made = plan(LEAST_WIDTH, LEAST_HEIGHT, nodes, 6)
+    made = plan(MIN_WIDTH, MIN_HEIGHT, nodes, 6)
     assert made.card_style in (CardStyle.LINE, CardStyle.CHIP)
     assert made.cards * made.card_columns >= nodes
     assert made.timeline == nodes + 2
@@ -76,7 +76,7 @@ def test_the_sketch_of_80_columns():
 
 def test_the_table_scrolls_before_the_graphs_get_flat():
     crowded = with_metrics(with_reads(plan(120, 40, 3, 10)), 120)
-    made = with_readable_graphs(crowded, lost=1)
+    made = with_readable_graphs(crowded, taken_rows=1)
     assert (crowded.graphs, made.graphs) == (11, 13)
     assert made.total == crowded.total
-    assert with_readable_graphs(plan(200, 60, 3, 10), lost=1) == plan(200, 60, 3, 10)
+    assert with_readable_graphs(plan(200, 60, 3, 10), taken_rows=1) == plan(200, 60, 3, 10)

@@ -18,7 +18,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.tui.mailbox import EventsArrived
-from confman_tui.tui.run_screen import decide, finish
+from confman_tui.tui.run_screen import report_exit_code, run_and_report
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.screens.rounds import RoundsDialog
@@ -68,7 +68,7 @@ async def test_q_asks_when_something_runs_and_a_second_q_is_a_yes(tmp_path):
 
 
 @pytest.mark.parametrize("phase", [Phase.STARTING, Phase.FINDING, Phase.OFFLINE])
-async def test_leaving_without_a_cluster_gives_the_code_of_none(tmp_path, phase):
+async def test_quitting_without_a_cluster_exits_with_the_no_cluster_code(tmp_path, phase):
     async with open_screen(tmp_path, found=False) as board:
         board.session.emit(PhaseChanged(phase, board.clock.now, "nothing answers"))
         await board.press("q")
@@ -87,11 +87,11 @@ async def test_a_slow_end_is_visible_and_a_second_q_leaves_at_once(tmp_path):
         assert board.toasts() == ["Quitting; q quits at once."]
         await board.pilot.press("q")
         assert await left(board) == EXIT_OK
-        assert board.app.stays_behind == "5 namespaces of tier small"
-        assert board.app.left_at_once
+        assert board.app.skipped_cleanup == "5 namespaces of tier small"
+        assert board.app.quit_without_waiting
 
 
-async def test_the_limit_ends_what_does_not_end(tmp_path):
+async def test_the_quit_timeout_closes_the_app_if_the_session_hangs(tmp_path):
     async with open_screen(tmp_path) as board:
         board.session.closes_at_once = False
         board.session.behind = "node :6100 paused"
@@ -102,7 +102,7 @@ async def test_the_limit_ends_what_does_not_end(tmp_path):
         board.clock.now += 0.2
         board.app._tick()
         await left(board)
-        assert board.app.stays_behind == "node :6100 paused"
+        assert board.app.skipped_cleanup == "node :6100 paused"
 
 
 def test_a_search_for_a_process_that_hangs_does_not_hold_up_the_end(tmp_path, monkeypatch):
@@ -181,7 +181,7 @@ async def test_what_comes_too_late_to_be_shown_is_no_defect(tmp_path):
         board.app.exit(EXIT_OK)
         board.app.on_events_arrived(EventsArrived(draw_gauges=True))
         dialog.call_later(dialog.show)
-        board.app.say("too late")
+        board.app.toast("too late")
         board.app.action_help()
     assert board.app.crash is None
     assert board.app.return_value == EXIT_OK
@@ -212,7 +212,7 @@ def test_a_defect_of_a_widget_is_reported_and_gives_70(tmp_path, monkeypatch, ca
     monkeypatch.setattr(Header, "show", broken)
     run = app.run
     monkeypatch.setattr(app, "run", lambda: run(headless=True, size=(80, 24)))
-    finish(app)
+    run_and_report(app)
     assert app.state.exit_code == EXIT_CRASH
     assert isinstance(app.crash, ZeroDivisionError)
     assert ("quit",) in session.calls
@@ -232,7 +232,7 @@ def test_remaining_data_is_reported_after_the_end(tmp_path, monkeypatch, capsys)
         return run(headless=True, size=(80, 24))
 
     monkeypatch.setattr(app, "run", headless)
-    finish(app)
+    run_and_report(app)
     assert app.state.exit_code == EXIT_INTERRUPTED
     assert "left at once; 5 namespaces" in capsys.readouterr().err
 
@@ -246,5 +246,5 @@ async def test_reasons_noted_after_the_screen_closed_count_too(tmp_path, capsys)
         await board.pilot.press("q")
         assert await left(board) == EXIT_OK
         noted.add(EXIT_WORKERS, "write-10u: the results are invalid")
-        assert decide(board.app.state, noted) == EXIT_WORKERS
+        assert report_exit_code(board.app.state, noted) == EXIT_WORKERS
     assert capsys.readouterr().err == "confman-tui: exit code 7: write-10u: the results are invalid\n"

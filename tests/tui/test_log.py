@@ -11,7 +11,7 @@ from confman_tui.session.events import (
     FaultCaused,
     LeftoversFound,
 )
-from confman_tui.tui.log import MOST_LINES, EventLog, LogLine, Topic, describe
+from confman_tui.tui.log import MAX_LINES, EventLog, LogLine, Topic, describe
 from tests.support import screen_story
 
 
@@ -20,21 +20,21 @@ def line(at, text=""):
 
 
 @given(st.lists(st.integers(0, 20), max_size=60))
-def test_lines_stand_by_their_time_and_then_as_they_came(times):
+def test_lines_are_sorted_by_time_then_by_arrival(times):
     log = EventLog()
     for number, at in enumerate(times):
         log.add(line(at, str(number)))
     assert [(entry.at, int(entry.text)) for entry in log.lines] == sorted(zip(times, range(len(times)), strict=True))
-    assert log.total == len(times)
+    assert log.revision == len(times)
 
 
 def test_a_full_log_drops_its_oldest_line_and_takes_no_older_one():
     log = EventLog()
-    for at in range(MOST_LINES):
+    for at in range(MAX_LINES):
         log.add(line(10.0 + at))
     log.add(line(20.5, "came late"))
     log.add(line(1.0, "older than all"))
-    assert len(log.lines) == MOST_LINES
+    assert len(log.lines) == MAX_LINES
     assert [entry.at for entry in log.lines][:2] == [11.0, 12.0]
     assert [entry.text for entry in log.lines if entry.text] == ["came late"]
 

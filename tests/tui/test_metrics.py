@@ -94,4 +94,7 @@ async def test_the_chosen_page_stays_when_pages_are_added_or_the_size_changes(tm
         assert "scenarios · latency in ms" in board.text()
         await board.pilot.resize_terminal(120, 40)
         await board.pilot.pause()
-        assert list(board.app.dashboard.seen_graphs()) == [board.app.dashboard.throughput, board.app.dashboard.latency]
+        assert list(board.app.dashboard.visible_graphs()) == [
+            board.app.dashboard.throughput,
+            board.app.dashboard.latency,
+        ]

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.load.run_model import Uncorrected
+from confman_tui.load.run_model import UncorrectedLatencies
 from confman_tui.results.model import RateChange
 from confman_tui.session.events import (
     Phase,
@@ -81,7 +81,7 @@ async def test_the_rates_keys_can_be_remapped(tmp_path):
 
 
 @pytest.mark.heavy
-async def test_the_keys_stand_in_help_and_palette(tmp_path):
+async def test_the_rate_keys_are_in_help_and_palette(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("question_mark")
         assert isinstance(board.app.screen, HelpDialog)
@@ -125,7 +125,7 @@ async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path):
         done = screen_story.result("write-10u", 256, at, at + 15)
         outcome = replace(
             done.outcome,
-            uncorrected=Uncorrected(2_000, 3_000, 4_000, 12_300, 50_000, 60_000, 70_000, ""),
+            uncorrected=UncorrectedLatencies(2_000, 3_000, 4_000, 12_300, 50_000, 60_000, 70_000, ""),
             not_started=45,
             schedule_lag_s=1.25,
             redirect_p50_us=452,
@@ -143,7 +143,7 @@ async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path):
             assert expected in text
 
 
-async def test_the_next_runs_rate_stands_in_the_header(tmp_path):
+async def test_the_header_shows_the_next_runs_rate(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.emit(replace(screen_story.configuration(), rate=250.0))
         assert "next runs: 250/s" in board.text()
@@ -161,7 +161,7 @@ async def test_the_next_runs_rate_stands_in_the_header(tmp_path):
     ],
 )
 def test_a_rate_in_words(rate, said):
-    assert numbers.asked(rate) == said
+    assert numbers.format_target_rate(rate) == said
 
 
 async def test_hints_name_remapped_keys(tmp_path):

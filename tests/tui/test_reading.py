@@ -15,7 +15,7 @@ from confman_tui.session.events import (
     SampleRecorded,
     ScenarioStarted,
 )
-from confman_tui.tui.charts.latency_classes import LatencyClasses, together
+from confman_tui.tui.charts.latency_classes import LatencyBuckets, sum_buckets
 from confman_tui.tui.charts.palette import role_colors
 from confman_tui.tui.layout import plan
 from confman_tui.tui.widgets.scenario_table import columns_for
@@ -219,11 +219,11 @@ def test_large_screens_have_more_columns_and_panes():
     assert not plan(120, 40, 3, 6).histogram
 
 
-def test_classes_hold_every_latency_to_three_per_cent():
+def test_latency_buckets_are_accurate_to_three_per_cent():
     counted = {value: 1 + value % 3 for value in range(50, 400_000, 977)}
-    classes = LatencyClasses(counted).classes
+    classes = LatencyBuckets(counted).buckets
     assert sum(classes.values()) == sum(counted.values())
     for value in counted:
         nearest = max(slot for slot in classes if slot <= value)
         assert value - nearest <= value * 0.032
-    assert together([LatencyClasses({100: 2}), LatencyClasses({100: 1, 90_000: 4})])[0] == (100, 3)
+    assert sum_buckets([LatencyBuckets({100: 2}), LatencyBuckets({100: 1, 90_000: 4})])[0] == (100, 3)

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from confman_tui.cluster.elections import FaultKind, WriteWindow
 from confman_tui.cluster.states import NodeState
-from confman_tui.core.errors import EXIT_LOST, EXIT_NO_CLUSTER, EXIT_OK, EXIT_UNJUDGED
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_LOST, EXIT_NO_CLUSTER, EXIT_OK
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import (
     ClusterChanged,
@@ -22,24 +22,24 @@ from confman_tui.session.events import (
     WritesAcknowledged,
 )
 from confman_tui.settings.scenarios import CATALOGUE
-from confman_tui.tui.log import MOST_LINES, Topic
+from confman_tui.tui.log import MAX_LINES, Topic
 from confman_tui.tui.rows import RowStatus
-from confman_tui.tui.state import initial
-from confman_tui.tui.updates import apply, asked
+from confman_tui.tui.state import initial_state
+from confman_tui.tui.updates import apply, queue_scenarios
 from tests.support import screen_story
 
 T = screen_story.START
 
 
 def played(*, until=1e12):
-    state = initial(CATALOGUE)
+    state = initial_state(CATALOGUE)
     for at, event in screen_story.election_run(T):
         if at <= T + until:
             apply(state, event, at)
     return state
 
 
-def test_a_session_ends_in_the_figures_of_both_scenarios():
+def test_a_session_ends_with_the_results_of_both_scenarios():
     state = played()
     done, running = state.rows["write-1u"], state.rows["write-10u"]
     assert done.status is RowStatus.DONE
@@ -47,13 +47,13 @@ def test_a_session_ends_in_the_figures_of_both_scenarios():
     assert done.result.outcome.requests == 612
     assert running.status is RowStatus.RUNNING
     assert running.failures == 12
-    assert state.running == "write-10u"
+    assert state.running_scenario == "write-10u"
     assert state.view is not None
     assert state.view.leader == screen_story.NODES[1]
-    assert state.done_to[screen_story.NODES[0]].kind is FaultKind.KILL
+    assert state.last_fault[screen_story.NODES[0]].kind is FaultKind.KILL
 
 
-def test_each_change_stands_once_in_the_log():
+def test_each_change_is_logged_once():
     texts = [line.text for line in played().log.lines]
     assert len(texts) == len(set(texts))
     assert "kill :6100 (you)" in texts
@@ -74,7 +74,7 @@ def test_gauges_are_no_news_but_a_change_of_state_is():
 
 
 def test_a_run_is_steady_from_its_start_until_something_happens():
-    state = initial(CATALOGUE)
+    state = initial_state(CATALOGUE)
     apply(state, ClusterChanged(screen_story.view(T), 0.0), T)
     assert not state.steady
     apply(state, PhaseChanged(Phase.RUNNING, T), T)
@@ -88,19 +88,19 @@ def test_a_run_is_steady_from_its_start_until_something_happens():
 
 
 def test_the_rate_of_acknowledged_writes_is_that_of_the_last_known_second():
-    state = initial(CATALOGUE)
+    state = initial_state(CATALOGUE)
     apply(state, screen_story.acknowledgements(T + 10, 200), T + 10)
     apply(state, screen_story.acknowledgements(T + 11, 100), T + 11)
     assert state.ack_rate == 100
     window = WriteWindow(T + 11, None, 0.05)
     apply(state, WritesAcknowledged((), T + 12.5, window), T + 12.5)
     assert state.ack_rate == 0
-    assert state.open_window == window
+    assert state.open_downtime == window
 
 
 def test_scenarios_asked_for_wait_in_a_queue_that_ends_with_the_series():
     state = played(until=29)
-    asked(state, ("read-1u", "read-10u"))
+    queue_scenarios(state, ("read-1u", "read-10u"))
     assert [row.scenario.name for row in state.rows.values() if row.status is RowStatus.QUEUED] == state.queue
     apply(state, ScenarioStarted("read-1u", T + 30, 1, 15.0, 100, 1024), T + 30)
     assert state.queue == ["read-10u"]
@@ -112,7 +112,7 @@ def test_scenarios_asked_for_wait_in_a_queue_that_ends_with_the_series():
 
 
 def test_the_exit_code_speaks_of_lost_writes_for_good():
-    state = initial(CATALOGUE)
+    state = initial_state(CATALOGUE)
     assert state.exit_code == EXIT_NO_CLUSTER
     apply(state, PhaseChanged(Phase.IDLE, T), T)
     assert state.exit_code == EXIT_OK
@@ -132,7 +132,7 @@ def test_a_verification_that_was_stopped_is_no_pass_anywhere():
     assert line.level is Level.WARNING
     ended = replace(screen_story.result("write-10u", 10, T + 15, T + 29), verification=stopped)
     apply(state, ScenarioEnded(ended), T + 30)
-    assert state.exit_code == EXIT_UNJUDGED
+    assert state.exit_code == EXIT_INCONCLUSIVE
     assert str(state.rows["write-10u"].verdict) == "inconclusive: writes not checked"
 
 
@@ -143,7 +143,7 @@ def test_a_run_with_other_users_ends_in_the_row_of_its_scenario():
     assert state.rows["read-10u"].result is ended
 
 
-def test_nothing_judged_is_never_shown_as_a_pass():
+def test_an_inconclusive_check_is_never_shown_as_a_pass():
     state = played(until=29)
     apply(state, VerificationEnded("read-1u", Verification(note="no acknowledged write")), T + 30)
     assert state.log.lines[-1].text == "read-1u: durability warning: no acknowledged write"
@@ -156,14 +156,14 @@ def test_the_log_is_bounded_and_can_be_narrowed():
     problems = state.log.newest_first(Topic.PROBLEMS)
     assert problems[0].text == "disk full"
     assert all(line.topic is Topic.FAULTS for line in state.log.newest_first(Topic.FAULTS))
-    for number in range(MOST_LINES + 100):
+    for number in range(MAX_LINES + 100):
         apply(state, NoticeGiven(Level.INFO, f"notice {number}", T + 61), T + 61)
-    assert len(state.log.lines) == MOST_LINES
-    assert state.log.total > MOST_LINES
+    assert len(state.log.lines) == MAX_LINES
+    assert state.log.total > MAX_LINES
 
 
 def test_leftovers_removed_are_leftovers_no_more():
-    state = initial(CATALOGUE)
+    state = initial_state(CATALOGUE)
     apply(state, LeftoversFound(("bench-small-000",)), T)
     assert len(state.leftovers) == 1
     assert "1 namespace" in state.log.lines[-1].text

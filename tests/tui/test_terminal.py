@@ -23,7 +23,7 @@ from tests.support.screen import open_screen
     ],
 )
 def test_variables_of_another_terminal_are_dropped(given, kept):
-    terminal.drop_misleading(given)
+    terminal.drop_misleading_variables(given)
     assert given.keys() & {"COLORTERM", "NO_COLOR"} == kept
 
 

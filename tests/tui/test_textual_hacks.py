@@ -137,7 +137,7 @@ async def test_the_changed_cells_are_written_and_look_as_textual_would_have_them
     random = Random(1)
     async with open_screen(tmp_path) as board:
         await board.play(screen_story.election_run(screen_story.START))
-        board.app.say("a note over the panes")
+        board.app.toast("a note over the panes")
         if key:
             await board.press(key)
         await board.pilot.pause()
@@ -171,7 +171,7 @@ def test_a_paste_without_its_end_is_over_after_a_while(monkeypatch):
     monkeypatch.setattr(textual_hacks.time, "monotonic", lambda: now)
     pasted = "\x1b[200~some text"
     for cut in range(1, len(pasted)):
-        parser = textual_hacks.PatientParser()
+        parser = textual_hacks.PasteTimeoutParser()
         assert [*parser.feed(pasted[:cut]), *parser.feed(pasted[cut:]), *parser.tick()] == []
         now += parser.QUIET_S + 0.1
         assert [event.text for event in parser.tick() if isinstance(event, Paste)] == ["some text"]

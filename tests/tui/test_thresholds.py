@@ -49,7 +49,7 @@ def row(board):
 
 
 @pytest.mark.heavy
-async def test_the_row_stands_at_every_size_and_overlaps_nothing(tmp_path):
+async def test_the_row_is_shown_at_every_size_and_overlaps_nothing(tmp_path):
     async with open_screen(tmp_path) as board:
         for size in SIZES:
             await board.pilot.resize_terminal(*size)

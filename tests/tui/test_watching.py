@@ -15,7 +15,7 @@ async def test_it_says_who_leads_and_why_keys_do_nothing(tmp_path):
         assert ":6100 leads, term 6" in board.lines()[1]
         for action in ACTIONS:
             if action.section in ("Load", "Elections"):
-                assert "is read-only" in board.app.why_not(action.id)
+                assert "is read-only" in board.app.why_unavailable(action.id)
         await board.press("1", "k")
         lost = board.clock.now
         await board.emit(ClusterChanged(screen_story.view(lost, leader=None, since=lost), 0.0))

@@ -6,7 +6,7 @@ import pytest
 from textual.geometry import Region
 
 from confman_tui.cluster.elections import WriteWindow
-from confman_tui.cluster.states import STATE_WORDS, Fact, FactKind, NodeState
+from confman_tui.cluster.states import STATE_TEXT, Fact, FactKind, NodeState
 from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import (
@@ -38,7 +38,7 @@ HOSTILE = (
 )
 
 
-async def test_that_no_certificate_is_checked_stands_in_the_header(tmp_path):
+async def test_the_header_warns_of_unchecked_certificates(tmp_path):
     async with open_screen(tmp_path) as board:
         assert "insecure" not in board.text()
         await board.emit(replace(screen_story.configuration(demo=False), insecure=True))
@@ -130,7 +130,7 @@ async def test_waits_show_their_progress_and_the_way_out(tmp_path):
         assert "10/200 keys" in board.text()
 
 
-async def test_how_closely_the_cluster_is_watched_stands_at_the_top(tmp_path):
+async def test_the_header_shows_the_polling_interval(tmp_path):
     async with open_screen(tmp_path, size=(160, 40)) as board:
         now = board.clock.now
         await board.emit(WatchModeChanged(False, now, "", WatchPace()))
@@ -222,7 +222,7 @@ async def test_every_state_has_its_glyph_and_word_on_card_and_line(tmp_path):
                 leader = 0 if state is NodeState.LEADER else None
                 view = screen_story.view(board.clock.now, leader=leader, states={0: state}, detail="why [bold]so")
                 await board.emit(ClusterChanged(view, 0.0))
-                word = "LEADER" if state is NodeState.LEADER else STATE_WORDS[state]
+                word = "LEADER" if state is NodeState.LEADER else STATE_TEXT[state]
                 assert f"{STATE_GLYPHS[state]} :6100  {word}" in board.text()
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.api import WriteAttempt
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core.clock import now
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.settings.tiers import PROBE_NAMESPACE
@@ -17,10 +17,10 @@ from tests.support.waiting import until
 
 
 def client(trio):
-    return ConfmanClient("confman_dev_abc123", concurrency=64, nodes=trio.urls)
+    return ClusterClient("confman_dev_abc123", concurrency=64, nodes=trio.urls)
 
 
-async def test_each_node_gets_its_turn_and_every_write_is_booked():
+async def test_each_node_gets_its_turn_and_every_write_is_recorded():
     async with Trio() as trio, client(trio) as http:
         book = HistoryRecorder()
         probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.02)
@@ -41,10 +41,12 @@ async def test_each_node_gets_its_turn_and_every_write_is_booked():
         assert {write.node for write in writes} == {trio.urls[0]}
 
 
-async def test_outside_of_runs_it_overwrites_one_key_and_books_nothing():
+async def test_outside_of_runs_the_probe_overwrites_one_key_and_records_nothing():
     async with Trio() as trio, client(trio) as http:
         book = HistoryRecorder()
-        probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.02, booking=False)
+        probe = WriteProbe(
+            http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.02, recording=False
+        )
         probe.start()
         await until(lambda: probe.sent >= 10)
         await probe.stop()
@@ -94,7 +96,7 @@ async def test_it_goes_on_while_earlier_ones_hang_but_not_beyond_its_bound():
         assert book.log.outcomes() == (0, 0, probe.sent)
 
 
-def test_a_node_that_owes_an_answer_loses_its_turns():
+def test_a_node_with_a_write_in_flight_is_skipped():
     run_stepped(one_owes_an_answer())
 
 
@@ -144,7 +146,7 @@ async def test_no_live_node_no_write_and_off_means_off():
         assert off.sent == 0
 
 
-async def test_a_cancelled_stop_books_what_was_in_flight():
+async def test_a_cancelled_stop_records_the_writes_in_flight():
     class NeverAnswers:
         async def attempt_put(self, *_):
             return await asyncio.Event().wait()
@@ -158,7 +160,7 @@ async def test_a_cancelled_stop_books_what_was_in_flight():
 
 
 @pytest.mark.parametrize("nobody_leads", [True, False])
-async def test_refusals_and_lies_are_booked_as_what_they_say(nobody_leads):
+async def test_outcomes_are_recorded_as_the_node_reports_them(nobody_leads):
     async with Trio(rule=lambda *_: "unknown") as trio, client(trio) as http:
         trio.leader = None if nobody_leads else 1
         book = HistoryRecorder()
@@ -173,11 +175,11 @@ async def test_a_node_that_was_just_seen_to_lead_is_written_to_at_once():
     async with Trio() as trio, client(trio) as http:
         book = HistoryRecorder()
         probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=30.0)
-        probe.nudge(trio.urls[0])
+        probe.write_now(trio.urls[0])
         assert probe.sent == 0, "it was not started"
         book.started(now())
         probe.start()
-        probe.nudge(trio.urls[0])
+        probe.write_now(trio.urls[0])
         await until(lambda: book.log.outcomes() == (1, 0, 0))
         assert [node.puts for node in trio.nodes] == [1, 0, 0]
         await probe.stop()

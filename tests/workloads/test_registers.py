@@ -8,9 +8,9 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from confman_tui.checks.reads.judgement import Promise, judge
+from confman_tui.checks.reads.judgement import ReadGuarantee, analyse_reads
 from confman_tui.checks.recorder import HistoryRecorder
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.core.clock import now
 from confman_tui.core.shared_times import SharedWriteTimes
@@ -21,7 +21,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import ObserverOptions
 from confman_tui.settings.tiers import REGISTER_NAMESPACE
-from confman_tui.workloads.registers import register_value, value_in
+from confman_tui.workloads.registers import parse_register_value, register_value
 from tests.support.demo_client import wait_agreed
 from tests.support.every_order import TooManyOrders, fits_in_some_order
 from tests.support.keys import ADMIN
@@ -43,7 +43,7 @@ from tests.support.waiting import until
     ],
 )
 def test_only_what_the_run_wrote_is_a_value(text, value):
-    assert value_in("abc", text) == value
+    assert parse_register_value("abc", text) == value
 
 
 KEPT = WriteOutcome.ACKNOWLEDGED
@@ -108,11 +108,11 @@ async def test_every_node_is_read_and_all_of_it_is_explained(demo):
         assert all(began < one.start <= one.end < now() for one in operations)
         assert [write.value for write in watched.writes] == list(range(1, len(watched.writes) + 1))
         assert len({write.key for write in watched.writes}) == 2
-        verdict = judge(watched.writes, watched.reads)
+        verdict = analyse_reads(watched.writes, watched.reads)
         assert verdict.linearizable is True, verdict.broken
         # a follower may be a moment behind its leader: Confman's reads wait for that, and the demo's do
         assert verdict.stale == verdict.wrong == 0
-        async with ConfmanClient(ADMIN, nodes=demo.urls) as client:
+        async with ClusterClient(ADMIN, nodes=demo.urls) as client:
             entries = await client.list_entries(demo.urls[0], REGISTER_NAMESPACE)
             assert {entry.key for entry in entries} == {write.key for write in watched.writes}
             for entry in entries:
@@ -124,16 +124,18 @@ async def test_every_node_is_read_and_all_of_it_is_explained(demo):
 async def test_each_read_that_is_stale_by_200_ms_is_found_with_its_node():
     async with Lagging(behind_s=0.2) as cluster, registers(cluster.urls, "b2") as watched:
         await until(lambda: all(len(watched.reads_by(client)) >= 20 for client in cluster.urls))
-        assert judge(watched.writes, watched.reads).linearizable is True
+        assert analyse_reads(watched.writes, watched.reads).linearizable is True
         for _ in range(10):
             cluster.planted = True
             await until(lambda: not cluster.planted)
         seen = len(watched.reads)
         await until(lambda: len(watched.reads) >= seen + 10)
         await watched.observer.stop_registers()
-        verdict = judge(watched.writes, watched.reads)
+        verdict = analyse_reads(watched.writes, watched.reads)
         assert verdict.linearizable is False
-        found = [(one.key, register_value("b2", one.value)) for one in verdict.broken if Promise.FRESH in one.broke]
+        found = [
+            (one.key, register_value("b2", one.value)) for one in verdict.broken if ReadGuarantee.FRESH in one.broke
+        ]
         assert found == cluster.stale
         assert verdict.stale_by_node == {cluster.urls[2]: 10}
         assert {one.node for one in verdict.broken} == {cluster.urls[2]}

@@ -9,11 +9,11 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.finding import Bar, Evidence
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_verdict import Breach
-from confman_tui.settings.fault_kinds import HURTING
+from confman_tui.settings.fault_kinds import ALL_FAULTS
 
-_APART_S = 2.0
+_PERIOD_GAP_S = 2.0
 """Violations further apart than this belong to different periods."""
-_MOST_PERIODS = 9
+_MAX_PERIODS = 9
 
 
 @dataclass(slots=True, order=True)
@@ -39,14 +39,14 @@ class Violations:
     def evidence(self, history: RunHistory) -> Evidence:
         """Return a sentence and a bar for each of the first periods, and a bar for the fault nearest to each."""
         periods, notes, bars = self._periods(), list[str](), list[Bar]()
-        for one in periods[:_MOST_PERIODS]:
+        for one in periods[:_MAX_PERIODS]:
             what = f"{one.count:,} {one.breach}"
             how = "refused" if one.breach is Breach.PHANTOM else "acknowledged"
             when = f"{one.first - history.started:.2f} to {one.last - history.started:.2f} s into the run"
             cause = _nearest_cause(one, history)
-            notes.append(f"{what}: {how} by {host(one.node)} {when}; {_relation(one, cause)}.")
+            notes.append(f"{what}: {how} by {host(one.node)} {when}; {_timing_text(one, cause)}.")
             bars += [Bar(one.node, one.first, one.last, what, violation=True), *filter(None, [cause])]
-        if more := periods[_MOST_PERIODS:]:
+        if more := periods[_MAX_PERIODS:]:
             notes.append(f"{sum(one.count for one in more):,} more in {len(more):,} later periods.")
         ordered = tuple(sorted(dict.fromkeys(bars), key=lambda bar: bar.start))
         return Evidence(tuple(notes), ordered, history.started) if periods else Evidence()
@@ -55,7 +55,7 @@ class Violations:
         periods: list[_Period] = []
         for (breach, node, _), second in sorted(self._seconds.items()):
             last = periods[-1] if periods else None
-            if last is None or (last.breach, last.node) != (breach, node) or second.first - last.last > _APART_S:
+            if last is None or (last.breach, last.node) != (breach, node) or second.first - last.last > _PERIOD_GAP_S:
                 periods.append(last := _Period(second.first, second.last, breach, node))
             last.last, last.count = second.last, last.count + second.count
         return sorted(periods)
@@ -65,14 +65,14 @@ def _nearest_cause(period: _Period, history: RunHistory) -> Bar | None:
     """Return the fault closest to the period's end or, in a run without faults, the closest loss of a leader."""
     causes = []
     for place, fault in enumerate(history.faults):
-        undone = (one.at for one in history.faults[place:] if one.node == fault.node and one.kind not in HURTING)
-        if fault.kind in HURTING and (end := next(undone, max(fault.at, history.ended))) >= history.started:
+        undone = (one.at for one in history.faults[place:] if one.node == fault.node and one.kind not in ALL_FAULTS)
+        if fault.kind in ALL_FAULTS and (end := next(undone, max(fault.at, history.ended))) >= history.started:
             causes.append(Bar(fault.node, fault.at, end, str(fault.kind)))
     causes = causes or [Bar(node, at, at, "leadership loss") for at, node in history.leaders_lost]
     return min(causes, key=lambda bar: max(bar.start - period.last, period.last - bar.end, 0.0), default=None)
 
 
-def _relation(period: _Period, cause: Bar | None) -> str:
+def _timing_text(period: _Period, cause: Bar | None) -> str:
     if cause is None:
         return "no fault was injected and no election seen"
     gap_s = cause.start - period.last

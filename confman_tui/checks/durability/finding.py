@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from confman_tui.history.finding import Finding, Status
+from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 
 CHECK = "durability"
@@ -13,7 +13,7 @@ CHECK = "durability"
 def durability_finding(v: Verification) -> Finding:
     nodes = f" from {v.nodes_read} of {v.nodes} node{'s' * (v.nodes != 1)}" * bool(v.nodes)
     rejected = f", {v.refused:,} rejected" * (v.refused > 0 and v.checked > v.acknowledged)
-    keys = " keys" * (v.judged and 1 < v.checked < v.acknowledged)  # overwrites share a key
+    keys = " keys" * (v.conclusive and 1 < v.checked < v.acknowledged)  # overwrites share a key
     counts = f"{v.acknowledged:,} acknowledged{rejected}, {v.checked:,}{keys} read back{nodes}"
     more = {"stale": v.stale, "on too few nodes": v.unproven, "not caught up": v.not_caught_up, "late": v.late}
     counts += "".join(f", {count:,} {what}" for what, count in more.items() if count)
@@ -22,21 +22,23 @@ def durability_finding(v: Verification) -> Finding:
     if v.failed:
         kinds = ((v.lost, "write", "lost"), (v.diverged, "write", "different"), (v.phantom, "refused write", "present"))
         brief = next(f"{count:,} {what}{'s' * (count != 1)} {how}" for count, what, how in kinds if count)
-        finding = Finding(CHECK, Status.FAILED, f"{broken_words(v)} ({counts}){note}", brief=brief)
-    elif v.missed:
+        finding = Finding(CHECK, FindingStatus.FAILED, f"{violations_text(v)} ({counts}){note}", brief=brief)
+    elif v.inconclusive:
         summary = f"acknowledged writes could not be checked: {v.note or 'nothing was read back'} ({counts})"
-        finding = Finding(CHECK, Status.INCONCLUSIVE, summary, brief="writes not judged")
-    elif v.judged:
-        finding = Finding(CHECK, Status.WARNING if v.stale or v.without else Status.PASSED, f"0 lost ({counts}){note}")
+        finding = Finding(CHECK, FindingStatus.INCONCLUSIVE, summary, brief="writes not judged")
+    elif v.conclusive:
+        finding = Finding(
+            CHECK, FindingStatus.WARNING if v.stale or v.without else FindingStatus.PASSED, f"0 lost ({counts}){note}"
+        )
     else:
         return Finding(
-            CHECK, Status.WARNING, v.note or ("no acknowledged write to check" if v.asked else "not verified")
+            CHECK, FindingStatus.WARNING, v.note or ("no acknowledged write to check" if v.asked else "not verified")
         )
     names = ("acknowledged", "checked", "lost", "diverged", "phantom")
     return replace(finding, metrics={name: getattr(v, name) for name in names})
 
 
-def broken_words(v: Verification) -> str:
+def violations_text(v: Verification) -> str:
     found = [
         (v.lost, "acknowledged write", " lost"),
         (v.diverged, "acknowledged write", " different on a node for good"),

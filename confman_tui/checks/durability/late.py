@@ -13,9 +13,9 @@ from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
-from confman_tui.checks.durability.node_reader import NodeReader, Reader
+from confman_tui.checks.durability.node_reader import EntryReader, NodeReader
 from confman_tui.checks.durability.rules import KeyState, broken_key
-from confman_tui.checks.durability.slices import Slice, paced, slices_of
+from confman_tui.checks.durability.slices import Slice, cooperatively, slices_of
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome
@@ -23,7 +23,7 @@ from confman_tui.history.write_verdict import Breach, BrokenKey
 
 
 @dataclass(slots=True)
-class LateReading:
+class LatePhantomResult:
     """The result of reading the refused writes once more."""
 
     total: int = 0
@@ -32,12 +32,12 @@ class LateReading:
     """The late phantoms of each run."""
 
 
-class LateWrites:
+class RefusedWrites:
     """Collects the refused writes of all runs, to read them once more."""
 
     def __init__(self) -> None:
         self._log = OperationLog()
-        self._known: set[str] = set()
+        self._known_phantoms: set[str] = set()
         """As ``namespace/key``."""
         self._payload_bytes = self._entries = 1
         self.unread = 0
@@ -48,7 +48,7 @@ class LateWrites:
     def __len__(self) -> int:
         return self._log.count()
 
-    async def take_in(
+    async def add_run(
         self, run: str, log: OperationLog, payload_bytes: int, entries_before: int, phantoms: Collection[str]
     ) -> None:
         """Add a run's refused writes, whose values must all differ.
@@ -56,11 +56,11 @@ class LateWrites:
         The name ``run`` must be unique among runs with separate results. ``entries_before`` is the cluster's key count
         before the run. ``phantoms`` has the ``namespace/key`` of the phantoms that are already known.
         """
-        self._known |= set(phantoms)
+        self._known_phantoms |= set(phantoms)
         self._payload_bytes = max(self._payload_bytes, payload_bytes)
         self._entries = max(self._entries, entries_before + log.count())
         for namespace in log.namespaces:
-            async for write in paced(log.writes(namespace, WriteOutcome.REFUSED, WriteOutcome.NOT_SENT)):
+            async for write in cooperatively(log.writes(namespace, WriteOutcome.REFUSED, WriteOutcome.NOT_SENT)):
                 if write.kind is Kind.DELETE:  # it has no value that could appear
                     continue
                 # the field of the node holds the run, so that a phantom can be attributed to it
@@ -70,11 +70,11 @@ class LateWrites:
 
     async def read(
         self,
-        client: Reader,
+        client: EntryReader,
         nodes: Sequence[str],
         configured: Sequence[str],
         stop: asyncio.Event,
-        reading: LateReading,
+        reading: LatePhantomResult,
     ) -> None:
         """Read all refused writes again from the responding ``nodes``, and fill in ``reading`` as results arrive."""
         reading.total = self._log.count()
@@ -88,14 +88,14 @@ class LateWrites:
             self.unread = 0
 
     async def _read_slice(
-        self, reader: NodeReader, work: Slice, configured: Sequence[str], reading: LateReading
+        self, reader: NodeReader, work: Slice, configured: Sequence[str], reading: LatePhantomResult
     ) -> None:
-        await asyncio.gather(*(reader.read(work, node, work.demands) for node in reader.nodes))
-        async for key, demand in paced(work.demands.items()):
-            shown = {node: demand.see(digest) for node, digest in work.shown(key, work.seen).items()}
+        await asyncio.gather(*(reader.read(work, node, work.expectations) for node in reader.nodes))
+        async for key, expected in cooperatively(work.expectations.items()):
+            shown = {node: expected.classify(digest) for node, digest in work.digests_of(key, work.seen).items()}
             name = f"{work.namespace}/{key}"
-            if KeyState.PHANTOM in shown.values() and name not in self._known:
-                self._known.add(name)
+            if KeyState.PHANTOM in shown.values() and name not in self._known_phantoms:
+                self._known_phantoms.add(name)
                 broken = broken_key(work.namespace, key, Breach.LATE_PHANTOM, configured, shown)
-                reading.found.setdefault(demand.write.node, []).append(broken)
+                reading.found.setdefault(expected.write.node, []).append(broken)
             reading.read += bool(shown) and all(node in shown for node in reader.nodes)

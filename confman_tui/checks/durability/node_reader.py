@@ -21,21 +21,21 @@ from confman_tui.history.write_outcome import value_digest
 
 CONCURRENCY = 8
 """Max concurrent requests for single keys, over all nodes."""
-LISTING_BYTES = 256_000_000
+MAX_LISTING_BYTES = 256_000_000
 """Larger namespaces are read key by key, because a node builds a listing in memory."""
 BLOB_BYTES = 65536
 """Confman stores values of this size as blobs, which are never read in bulk."""
 LISTED_PER_READ = 20
 """Reading one entry costs the cluster about as much as this many in a listing."""
-REPORT_EVERY = 50
-PAUSES_S = (0.25, 0.5, 1.0)
+KEYS_PER_PROGRESS_REPORT = 50
+RETRY_DELAYS_S = (0.25, 0.5, 1.0)
 """Seconds before the second, third and each further attempt."""
 
 _ATTEMPTS = 6
 _T = TypeVar("_T")
 
 
-class Reader(Protocol):
+class EntryReader(Protocol):
     """What `NodeReader` needs from `ClusterClient`."""
 
     def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry, None]: ...
@@ -44,31 +44,31 @@ class Reader(Protocol):
         """Return an entry, or None if it is absent. Raises an error if its value exceeds ``value_bytes``."""
 
 
-class _GivenUpError(Exception):
+class _ReadAbortedError(Exception):
     """A node can't be read any more, or the user has stopped."""
 
 
 class NodeReader:
     """Reads keys from the nodes with retries, and drops the nodes that keep failing."""
 
-    def __init__(self, client: Reader, nodes: Sequence[str], payload_bytes: int, stop: asyncio.Event) -> None:
+    def __init__(self, client: EntryReader, nodes: Sequence[str], payload_bytes: int, stop: asyncio.Event) -> None:
         """``payload_bytes``, the size of the values, affects the choice between listing and single reads."""
         self.nodes = list(nodes)
-        self.given_up: dict[str, str] = {}
+        self.unreadable: dict[str, str] = {}
         """The reason for each dropped node."""
         self._client = client
         self._payload = payload_bytes
         self._stop = stop
         self.on_found: Callable[[int], None] = lambda count: None
         """Called with the number of keys of the current slice that were read from the first node so far."""
-        self._turns = asyncio.Semaphore(CONCURRENCY)
+        self._request_slots = asyncio.Semaphore(CONCURRENCY)
 
     @property
-    def over(self) -> bool:
+    def aborted(self) -> bool:
         """Whether reading was stopped or no node is left."""
         return self._stop.is_set() or not self.nodes
 
-    async def all(self, reads: Iterable[Awaitable[None]]) -> None:
+    async def gather(self, reads: Iterable[Awaitable[None]]) -> None:
         """Run the reads concurrently; after a stop, pending reads are soon cancelled."""
         with suppress(StoppedError):
             await unless_stopped(asyncio.gather(*reads), self._stop)
@@ -76,19 +76,19 @@ class NodeReader:
     async def read(self, work: Slice, node: str, keys: Collection[str]) -> None:
         """Read the keys from one node into ``work.seen``; incomplete if the node is dropped or reading is stopped."""
         entries, seen = work.entries, work.seen.setdefault(node, {})
-        bulk = entries * self._payload <= LISTING_BYTES and self._payload < BLOB_BYTES
+        bulk = entries * self._payload <= MAX_LISTING_BYTES and self._payload < BLOB_BYTES
         bulk = bulk and not getattr(self._client, "key_by_key", False)
         try:
             if bulk and len(keys) * LISTED_PER_READ >= entries:
-                absent = await self._try(node, lambda: self._list(work, node, keys, seen))
+                absent = await self._with_retries(node, lambda: self._read_listing(work, node, keys, seen))
                 seen.update(dict.fromkeys(absent, NO_VALUE))
                 return
             left = iter(keys)
-            await asyncio.gather(*(self._walk(work, node, left, seen) for _ in range(CONCURRENCY)))
-        except _GivenUpError:
+            await asyncio.gather(*(self._read_key_by_key(work, node, left, seen) for _ in range(CONCURRENCY)))
+        except _ReadAbortedError:
             return
 
-    async def _list(self, work: Slice, node: str, keys: Collection[str], seen: dict[str, int]) -> set[str]:
+    async def _read_listing(self, work: Slice, node: str, keys: Collection[str], seen: dict[str, int]) -> set[str]:
         """Record the digests of the keys in a node's listing, and return the missing keys. Ends early after a stop."""
         absent, found = set(keys), 0
         async with aclosing(self._client.each_entry(node, work.namespace)) as entries:
@@ -98,34 +98,36 @@ class NodeReader:
                 absent.discard(entry.key)
                 seen[entry.key] = value_digest(entry.value)
                 found += 1
-                if found % REPORT_EVERY == 0:
+                if found % KEYS_PER_PROGRESS_REPORT == 0:
                     if self._stop.is_set():
-                        raise _GivenUpError
+                        raise _ReadAbortedError
                     if self.nodes and node == self.nodes[0]:
                         self.on_found(found)
         return absent
 
-    async def _walk(self, work: Slice, node: str, left: Iterator[str], seen: dict[str, int]) -> None:
+    async def _read_key_by_key(self, work: Slice, node: str, left: Iterator[str], seen: dict[str, int]) -> None:
         for key in left:
-            async with self._turns:
-                entry = await self._try(node, partial(self._client.get_entry, node, work.namespace, key, self._payload))
+            async with self._request_slots:
+                entry = await self._with_retries(
+                    node, partial(self._client.get_entry, node, work.namespace, key, self._payload)
+                )
             seen[key] = NO_VALUE if entry is None else value_digest(entry.value)
-            if len(seen) % REPORT_EVERY == 0 and self.nodes and node == self.nodes[0]:
+            if len(seen) % KEYS_PER_PROGRESS_REPORT == 0 and self.nodes and node == self.nodes[0]:
                 self.on_found(len(seen))
 
-    async def _try(self, node: str, read: Callable[[], Awaitable[_T]]) -> _T:
+    async def _with_retries(self, node: str, read: Callable[[], Awaitable[_T]]) -> _T:
         for attempt in range(_ATTEMPTS):
             if self._stop.is_set() or node not in self.nodes:
-                raise _GivenUpError
+                raise _ReadAbortedError
             try:
                 return await read()
             except ClusterError as error:
                 if node in self.nodes and (attempt == _ATTEMPTS - 1 or not isinstance(error, RETRYABLE)):
                     self.nodes.remove(node)
-                    self.given_up[node] = str(error)
-                    raise _GivenUpError from error
-            await self.pause(PAUSES_S[min(attempt, len(PAUSES_S) - 1)])
-        raise _GivenUpError
+                    self.unreadable[node] = str(error)
+                    raise _ReadAbortedError from error
+            await self.pause(RETRY_DELAYS_S[min(attempt, len(RETRY_DELAYS_S) - 1)])
+        raise _ReadAbortedError
 
     async def pause(self, seconds: float) -> None:
         """Wait, but no longer than until a stop."""

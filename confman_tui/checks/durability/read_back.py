@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import groupby
 
 from confman_tui.checks.durability.evidence import Violations
-from confman_tui.checks.durability.rules import Demand, VerificationCounts, demand
+from confman_tui.checks.durability.rules import KeyExpectation, VerificationCounts, expectation_of
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
@@ -29,7 +29,7 @@ def read_back_operations(
         yield Operation(Kind.VERIFY, namespace, key, value, at, at, " ".join(alike), ok, revision=flags)
 
 
-def read_back_keys(log: OperationLog) -> Iterator[tuple[Demand, list[Operation]]]:
+def read_back_keys(log: OperationLog) -> Iterator[tuple[KeyExpectation, list[Operation]]]:
     """Yield the expectation and the reads of each key that was read back."""
     for namespace in log.namespaces:
         writes: dict[str, list[Operation]] = {}
@@ -37,7 +37,7 @@ def read_back_keys(log: OperationLog) -> Iterator[tuple[Demand, list[Operation]]
             writes.setdefault(write.key, []).append(write)
         for key, reads in groupby(log.of(Kind.VERIFY, namespace=namespace), lambda read: read.key):
             if key in writes:
-                yield demand(writes[key]), list(reads)
+                yield expectation_of(writes[key]), list(reads)
 
 
 def verify_again(log: OperationLog, recorded: Verification, violations: Violations) -> Verification:
@@ -45,9 +45,9 @@ def verify_again(log: OperationLog, recorded: Verification, violations: Violatio
     that could not be read, and phantoms that appeared after the run was saved."""
     counts = VerificationCounts([""] * recorded.nodes, violations=violations)
     for wanted, reads in read_back_keys(log):
-        shown = {node: wanted.see(read.value) for read in reads for node in read.node.split()}
+        shown = {node: wanted.classify(read.value) for read in reads for node in read.node.split()}
         behind = [node for read in reads if read.revision & BEHIND for node in read.node.split()]
         counts.count(reads[0].namespace, reads[0].key, wanted, shown, behind, healed=bool(reads[0].revision & HEALED))
     counts.phantom += recorded.late
     unread = recorded.unread + max(0, recorded.checked - counts.checked)
-    return replace(counts.filled_in(recorded, log.outcomes()), unread=unread, broken=recorded.broken)
+    return replace(counts.apply_to(recorded, log.outcomes()), unread=unread, broken=recorded.broken)

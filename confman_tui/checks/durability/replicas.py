@@ -8,7 +8,7 @@ from contextlib import suppress
 
 from confman_tui.clients import bounds
 from confman_tui.clients.api import Entry
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.errors import ClusterError
@@ -17,13 +17,13 @@ from confman_tui.systems.replicas import ForwardsReads
 from confman_tui.systems.vitals import Vitals
 
 _POLL_S = 0.1
-_LEAST_WAIT_S = 2.0
+_MIN_WAIT_S = 2.0
 
 
 class ReplicaReader:
     """An `EntryReader` for each member's local data. Call `catch_up` first, because local reads don't wait."""
 
-    def __init__(self, client: ConfmanClient) -> None:
+    def __init__(self, client: ClusterClient) -> None:
         self._client = client
         self.key_by_key = client.key_by_key
         self._local: set[str] = set()
@@ -35,10 +35,12 @@ class ReplicaReader:
             return ()
         behind = dict.fromkeys(nodes, "its applied index is unknown")
         with suppress(TimeoutError, StoppedError):
-            await asyncio.wait_for(unless_stopped(self._follow(system, behind), stop), max(wait_s, _LEAST_WAIT_S))
+            await asyncio.wait_for(
+                unless_stopped(self._poll_until_caught_up(system, behind), stop), max(wait_s, _MIN_WAIT_S)
+            )
         return tuple(UnreadNode(node, why) for node, why in behind.items())
 
-    async def _follow(self, system: ForwardsReads, behind: dict[str, str]) -> None:
+    async def _poll_until_caught_up(self, system: ForwardsReads, behind: dict[str, str]) -> None:
         committed = 0
         while behind:
             reports = await asyncio.gather(*(self._progress(system, node) for node in behind))
@@ -57,7 +59,7 @@ class ReplicaReader:
     async def _progress(self, system: ForwardsReads, node: str) -> Vitals | None:
         try:
             return system.progress(
-                (await self._client.invoke(node, system.progress_request, bounds.KEPT_LIST_BYTES)).body
+                (await self._client.invoke(node, system.progress_request, bounds.MAX_BUFFERED_BYTES)).body
             )
         except (ClusterError, ValueError, KeyError, TypeError, AttributeError):
             return None

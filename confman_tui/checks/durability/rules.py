@@ -42,7 +42,7 @@ class KeyState(Enum):
 
 
 @dataclass(frozen=True, slots=True)
-class Demand:
+class KeyExpectation:
     """The values that a key may have, given all writes to it (usually one).
 
     A key written once must have the value if the write was acknowledged, may have it if the write is indeterminate, and
@@ -69,7 +69,7 @@ class Demand:
         """Return whether a required value is missing or wrong. A lagging follower may still correct that."""
         return self.must_exist and digest not in self.allowed
 
-    def see(self, digest: int | None) -> KeyState:
+    def classify(self, digest: int | None) -> KeyState:
         """Return the state that a read shows; a ``digest`` of None or `NO_VALUE` means that the key is absent."""
         if (NO_VALUE if digest is None else digest) in self.allowed:
             return KeyState.GOOD
@@ -80,7 +80,7 @@ class Demand:
         return KeyState.OTHER if digest else KeyState.ABSENT
 
 
-def demand(writes: Iterable[Operation]) -> Demand:
+def expectation_of(writes: Iterable[Operation]) -> KeyExpectation:
     every = tuple(writes)
     acknowledged = [write for write in every if write.outcome is WriteOutcome.ACKNOWLEDGED]
     latest_start = max((write.start for write in acknowledged), default=0.0)
@@ -90,10 +90,10 @@ def demand(writes: Iterable[Operation]) -> Demand:
     refused = {write.value for write in every} - {NO_VALUE}
     kind = WriteOutcome.ACKNOWLEDGED if acknowledged else WriteOutcome.UNKNOWN if unknown else WriteOutcome.REFUSED
     # tuples, because there are millions of these and nearly all have one digest
-    return Demand(kind, tuple(allowed | unknown), tuple(refused - written), (acknowledged or every)[-1])
+    return KeyExpectation(kind, tuple(allowed | unknown), tuple(refused - written), (acknowledged or every)[-1])
 
 
-class Fate(Enum):
+class WriteFate(Enum):
     """What the nodes' responses prove about an acknowledged write; see the module's docstring."""
 
     KEPT = "kept"
@@ -103,28 +103,28 @@ class Fate(Enum):
     UNPROVEN = "unproven"
 
 
-def fate_of(nodes: int, shown: Mapping[str, KeyState], behind: Collection[str] = ()) -> Fate:
+def write_fate(nodes: int, node_states: Mapping[str, KeyState], behind: Collection[str] = ()) -> WriteFate:
     """Classify an acknowledged write by its state on the nodes that were read; ``nodes`` are configured in all."""
-    good = list(shown.values()).count(KeyState.GOOD)
-    if good == len(shown):  # the usual case, which must be fast for a million keys
-        return Fate.KEPT if good >= quorum_of(nodes) else Fate.UNPROVEN
-    wrong = sum(state is not KeyState.GOOD and node not in behind for node, state in shown.items())
+    good = list(node_states.values()).count(KeyState.GOOD)
+    if good == len(node_states):  # the usual case, which must be fast for a million keys
+        return WriteFate.KEPT if good >= quorum_of(nodes) else WriteFate.UNPROVEN
+    wrong = sum(state is not KeyState.GOOD and node not in behind for node, state in node_states.items())
     if wrong >= quorum_of(nodes):
-        return Fate.LOST
-    return Fate.DIVERGED if wrong else Fate.NOT_CAUGHT_UP
+        return WriteFate.LOST
+    return WriteFate.DIVERGED if wrong else WriteFate.NOT_CAUGHT_UP
 
 
-BROKEN_KEPT = 1000
+MAX_LISTED_KEYS = 1000
 """At most this many violations are listed with their keys."""
 
-_WORDS = {
+_STATE_TEXT = {
     KeyState.GOOD: "as written",
     KeyState.ABSENT: "nothing",
     KeyState.NOTHING: "nothing",
     KeyState.OTHER: "another value",
     KeyState.PHANTOM: "a refused value",
 }
-_BREACHES = {Fate.LOST: Breach.LOST, Fate.DIVERGED: Breach.DIVERGED}
+_BREACHES = {WriteFate.LOST: Breach.LOST, WriteFate.DIVERGED: Breach.DIVERGED}
 
 
 def broken_key(
@@ -132,14 +132,14 @@ def broken_key(
     key: str,
     breach: Breach,
     configured: Iterable[str],
-    shown: Mapping[str, KeyState],
+    node_states: Mapping[str, KeyState],
     behind: Collection[str] = (),
 ) -> BrokenKey:
     """Describe a violation, with the key's state on each configured node."""
     holds = {}
     for node in configured:
-        words = _WORDS[shown[node]] if node in shown else "not read"
-        late = node in shown and node in behind and shown[node] is not KeyState.GOOD
+        words = _STATE_TEXT[node_states[node]] if node in node_states else "not read"
+        late = node in node_states and node in behind and node_states[node] is not KeyState.GOOD
         holds[node] = words + " (not caught up)" * late
     return BrokenKey(f"{namespace}/{key}", breach, holds)
 
@@ -162,7 +162,7 @@ class VerificationCounts:
     """As ``namespace/key``."""
     violations: Violations = field(default_factory=Violations)
 
-    def filled_in(self, verification: Verification, outcomes: tuple[int, int, int]) -> Verification:
+    def apply_to(self, verification: Verification, outcomes: tuple[int, int, int]) -> Verification:
         """Return ``verification`` with these counts. ``outcomes`` counts acknowledged, failed and indeterminate
         writes."""
         names = ("checked", "lost", "diverged", "stale", "not_caught_up", "unproven", "recovered", "phantom")
@@ -174,34 +174,34 @@ class VerificationCounts:
         self,
         namespace: str,
         key: str,
-        wanted: Demand,
-        shown: Mapping[str, KeyState],
+        expected: KeyExpectation,
+        node_states: Mapping[str, KeyState],
         behind: Collection[str] = (),
         *,
         healed: bool = False,
-    ) -> Fate | None:
+    ) -> WriteFate | None:
         """Count one key by its last state on each node that was read (at least one).
 
         ``behind`` are the lagging nodes; ``healed`` says that the key was wrong on a node at first. Returns None unless
         a write to the key was acknowledged.
         """
         self.checked += 1
-        states = shown.values()
-        fate = fate_of(len(self.configured), shown, behind) if wanted.must_exist else None
+        states = node_states.values()
+        fate = write_fate(len(self.configured), node_states, behind) if expected.must_exist else None
         breach = _BREACHES.get(fate) if fate is not None else None
         if KeyState.PHANTOM in states:
             self.phantom += 1
             self.phantoms.add(f"{namespace}/{key}")
             breach = breach or Breach.PHANTOM
-        self.lost += fate is Fate.LOST
-        self.diverged += fate is Fate.DIVERGED
-        self.not_caught_up += fate is Fate.NOT_CAUGHT_UP
-        self.unproven += fate is Fate.UNPROVEN
-        self.stale += healed and fate in (Fate.KEPT, Fate.UNPROVEN)
-        if wanted.outcome is WriteOutcome.UNKNOWN and KeyState.GOOD in states:
+        self.lost += fate is WriteFate.LOST
+        self.diverged += fate is WriteFate.DIVERGED
+        self.not_caught_up += fate is WriteFate.NOT_CAUGHT_UP
+        self.unproven += fate is WriteFate.UNPROVEN
+        self.stale += healed and fate in (WriteFate.KEPT, WriteFate.UNPROVEN)
+        if expected.outcome is WriteOutcome.UNKNOWN and KeyState.GOOD in states:
             self.recovered += 1
         if breach is not None:
-            self.violations.add(breach, wanted.write)
-        if breach is not None and len(self.broken) < BROKEN_KEPT:
-            self.broken.append(broken_key(namespace, key, breach, self.configured, shown, behind))
+            self.violations.add(breach, expected.write)
+        if breach is not None and len(self.broken) < MAX_LISTED_KEYS:
+            self.broken.append(broken_key(namespace, key, breach, self.configured, node_states, behind))
         return fate

@@ -12,25 +12,25 @@ from dataclasses import dataclass, field
 from itertools import chain
 from typing import TypeVar
 
-from confman_tui.checks.durability.rules import Demand, demand
+from confman_tui.checks.durability.rules import KeyExpectation, expectation_of
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
-SLICE_KEYS = 40_000
+MAX_SLICE_KEYS = 40_000
 """This many keys take some 40 MB. A larger namespace is listed once per slice."""
-_RECENT = 256
+_RECENT_WRITES = 256
 """How many of a key's latest writes are searched for replaced ones."""
-CHUNK = 500
+ITEMS_PER_YIELD = 500
 
 
 _T = TypeVar("_T")
 
 
-async def paced(items: Iterable[_T]) -> AsyncGenerator[_T, None]:
+async def cooperatively(items: Iterable[_T]) -> AsyncGenerator[_T, None]:
     """Yield the items, and let the event loop run after every `ITEMS_PER_YIELD`."""
     for number, item in enumerate(items):
-        if number % CHUNK == 0:
+        if number % ITEMS_PER_YIELD == 0:
             await asyncio.sleep(0)
         yield item
 
@@ -42,19 +42,19 @@ class Slice:
     namespace: str
     entries: int
     """Estimated number of keys in the whole namespace."""
-    demands: dict[str, Demand] = field(default_factory=dict)
+    expectations: dict[str, KeyExpectation] = field(default_factory=dict)
     seen: dict[str, dict[str, int]] = field(default_factory=dict)
     """The latest digests, by node and key."""
 
-    def shown(self, key: str, nodes: Iterable[str]) -> dict[str, int]:
+    def digests_of(self, key: str, nodes: Iterable[str]) -> dict[str, int]:
         """Return the key's digest on each of these nodes from which it was read."""
         return {node: self.seen[node][key] for node in nodes if key in self.seen.get(node, ())}
 
-    def wrong(self, node: str) -> list[str]:
-        return [key for key, digest in self.seen.get(node, {}).items() if self.demands[key].violated_by(digest)]
+    def wrong_keys(self, node: str) -> list[str]:
+        return [key for key, digest in self.seen.get(node, {}).items() if self.expectations[key].violated_by(digest)]
 
 
-def choose(log: OperationLog, sample: int) -> dict[str, set[int]]:
+def sample_writes(log: OperationLog, sample: int) -> dict[str, set[int]]:
     """Return sampled write positions by namespace, from one reservoir of acknowledged writes and one of the rest."""
     chance = random.Random()
     reservoirs: tuple[list[tuple[str, int]], list[tuple[str, int]]] = ([], [])
@@ -62,12 +62,12 @@ def choose(log: OperationLog, sample: int) -> dict[str, set[int]]:
     for namespace in log.namespaces:
         for position, outcome in enumerate(chain.from_iterable(log.outcome_columns(namespace))):
             kind = int(outcome != WriteOutcome.ACKNOWLEDGED)
-            kept = reservoirs[kind]
+            reservoir = reservoirs[kind]
             met[kind] += 1
-            if len(kept) < sample:
-                kept.append((namespace, position))
+            if len(reservoir) < sample:
+                reservoir.append((namespace, position))
             elif (place := chance.randrange(met[kind])) < sample:
-                kept[place] = (namespace, position)
+                reservoir[place] = (namespace, position)
     chosen: dict[str, set[int]] = {}
     for namespace, position in (*reservoirs[0], *reservoirs[1]):
         chosen.setdefault(namespace, set()).add(position)
@@ -75,27 +75,29 @@ def choose(log: OperationLog, sample: int) -> dict[str, set[int]]:
 
 
 async def slices_of(
-    log: OperationLog, namespace: str, positions: Collection[int] | None, others: int
+    log: OperationLog, namespace: str, positions: Collection[int] | None, other_keys: int
 ) -> AsyncGenerator[Slice, None]:
     """Yield a namespace's expectations in slices of at most `MAX_SLICE_KEYS` keys; millions at once would need
     gigabytes. All writes of one key are in the same slice."""
-    several, repeats = await _written_again(log, namespace)
-    work = Slice(namespace, others + log.count(namespace) - repeats)
+    several, repeats = await _rewritten_keys(log, namespace)
+    work = Slice(namespace, other_keys + log.count(namespace) - repeats)
     chosen = None
     if positions is not None:
-        chosen = {write.key async for place, write in paced(enumerate(log.writes(namespace))) if place in positions}
+        chosen = {
+            write.key async for place, write in cooperatively(enumerate(log.writes(namespace))) if place in positions
+        }
     once = ([] if write.key in several else [write] for write in log.writes(namespace))
-    async for writes in paced(chain(several.values(), once)):
+    async for writes in cooperatively(chain(several.values(), once)):
         if writes and (chosen is None or writes[0].key in chosen):
-            work.demands[writes[0].key] = demand(writes)
-        if len(work.demands) >= SLICE_KEYS:
+            work.expectations[writes[0].key] = expectation_of(writes)
+        if len(work.expectations) >= MAX_SLICE_KEYS:
             yield work
             work = Slice(namespace, work.entries)
-    if work.demands:
+    if work.expectations:
         yield work
 
 
-async def _written_again(log: OperationLog, namespace: str) -> tuple[dict[str, list[Operation]], int]:
+async def _rewritten_keys(log: OperationLog, namespace: str) -> tuple[dict[str, list[Operation]], int]:
     """Return the still relevant writes of each key that may have been written twice, and the number of repeats.
 
     Runs usually write each key once, so a set of all keys would take hundreds of bytes per key to find nothing. A
@@ -103,7 +105,7 @@ async def _written_again(log: OperationLog, namespace: str) -> tuple[dict[str, l
     """
     bits = 1 << max(10, (32 * log.count(namespace)).bit_length())
     bitmap, again = bytearray(bits >> 3), set[str]()
-    async for write in paced(log.writes(namespace)):
+    async for write in cooperatively(log.writes(namespace)):
         place = hash(write.key) & (bits - 1)
         mask = 1 << (place & 7)
         if bitmap[place >> 3] & mask:
@@ -113,10 +115,12 @@ async def _written_again(log: OperationLog, namespace: str) -> tuple[dict[str, l
     del bitmap
     found: dict[str, list[Operation]] = {key: [] for key in again}
     repeats = -len(again)
-    async for write in paced(log.writes(namespace) if again else ()):
+    async for write in cooperatively(log.writes(namespace) if again else ()):
         if (writes := found.get(write.key)) is not None:
             repeats += 1
             if write.ok:  # a hot key has millions of writes, nearly all replaced by later ones
-                writes[-_RECENT:] = [one for one in writes[-_RECENT:] if not one.ok or one.end >= write.start]
+                writes[-_RECENT_WRITES:] = [
+                    one for one in writes[-_RECENT_WRITES:] if not one.ok or one.end >= write.start
+                ]
             writes.append(write)
     return found, repeats

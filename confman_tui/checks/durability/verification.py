@@ -14,14 +14,14 @@ from dataclasses import replace
 from typing import Literal, Protocol
 
 from confman_tui.checks.durability.evidence import Violations
-from confman_tui.checks.durability.node_reader import PAUSES_S, NodeReader, Reader
+from confman_tui.checks.durability.node_reader import RETRY_DELAYS_S, EntryReader, NodeReader
 from confman_tui.checks.durability.read_back import read_back_operations
 from confman_tui.checks.durability.rules import VerificationCounts
-from confman_tui.checks.durability.slices import SLICE_KEYS, Slice, choose, paced, slices_of
+from confman_tui.checks.durability.slices import MAX_SLICE_KEYS, Slice, cooperatively, sample_writes, slices_of
 from confman_tui.clients.leader_requests import Progress
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import Clock, now
-from confman_tui.history.log import MOST_SAVED, OperationLog
+from confman_tui.history.log import MAX_SAVED_OPERATIONS, OperationLog
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 
@@ -29,7 +29,7 @@ REREAD_S = 5.0
 """A difference is permanent if the node has been in step with the cluster for this long."""
 
 
-class Standing(Protocol):
+class CatchUpStatus(Protocol):
     """Tells whether a node has caught up with the cluster."""
 
     def why_behind(self, node: str) -> str:
@@ -38,7 +38,7 @@ class Standing(Protocol):
     def worth_waiting(self, node: str) -> bool: ...
 
 
-class _AllInStep:
+class _AllCaughtUp:
     """The status to use when the nodes are not monitored."""
 
     def why_behind(self, node: str) -> str:
@@ -49,7 +49,7 @@ class _AllInStep:
 
 
 async def verify(
-    client: Reader,
+    client: EntryReader,
     log: OperationLog,
     nodes: Sequence[str],
     *,
@@ -63,7 +63,7 @@ async def verify(
     wait_s: float = 0.0,
     clock: Clock = now,
     without: Sequence[UnreadNode] = (),
-    standing: Standing | None = None,
+    catch_up_status: CatchUpStatus | None = None,
     phantoms: set[str] | None = None,
     violations: Violations | None = None,
 ) -> Verification:
@@ -88,7 +88,7 @@ async def verify(
     run = _ReadBack(
         NodeReader(client, nodes, payload_bytes, stop or asyncio.Event()),
         tuple(without),
-        standing or _AllInStep(),
+        catch_up_status or _AllCaughtUp(),
         reread_s,
         wait_s,
         progress,
@@ -96,7 +96,7 @@ async def verify(
         clock,
     )
     run.counts.violations = violations or Violations()
-    chosen = choose(log, sample) if mode == "sample" else None
+    chosen = sample_writes(log, sample) if mode == "sample" else None
     run.total = sum(len(some) for some in chosen.values()) if chosen is not None else log.count()
     await run.check_all(log, chosen, entries_before // max(1, len(log.namespaces)))
     await run.settle()
@@ -112,7 +112,7 @@ class _ReadBack:
         self,
         reader: NodeReader,
         without: tuple[UnreadNode, ...],
-        standing: Standing,
+        catch_up_status: CatchUpStatus,
         reread_s: float,
         wait_s: float,
         progress: Progress,
@@ -120,60 +120,60 @@ class _ReadBack:
         clock: Clock,
     ) -> None:
         self._log, self._clock = log, clock
-        self._room = MOST_SAVED - len(log)
+        self._log_capacity = MAX_SAVED_OPERATIONS - len(log)
         """Results beyond this number would not be saved. One more is logged, which marks the truncation."""
         self.counts = VerificationCounts((*reader.nodes, *(one.node for one in without)))
         self.total = 0
         self._reader = reader
         self._without = without
-        self._standing = standing
+        self._catch_up_status = catch_up_status
         self._reread_s = reread_s
         self._wait_s = wait_s
         self._progress = progress
-        self._amiss: dict[str, Slice] = {}
+        self._mismatched: dict[str, Slice] = {}
         """By namespace, the keys that were missing or wrong on a node and will be read again."""
-        self._first: dict[tuple[str, str], list[str]] = {}
+        self._first_wrong_nodes: dict[tuple[str, str], list[str]] = {}
         """For each mismatched key, the nodes on which it was wrong at first."""
-        self._late: dict[str, str] = {}
+        self._lagging: dict[str, str] = {}
         """The nodes that lacked writes while they lagged, with the reason for the lag."""
         self._reported = 0
-        reader.on_found = lambda found: self._report(self._done + found)
+        reader.on_found = lambda found: self._report_progress(self._done + found)
 
     @property
     def _done(self) -> int:
-        return self.counts.checked + len(self._first)
+        return self.counts.checked + len(self._first_wrong_nodes)
 
     async def check_all(self, log: OperationLog, chosen: Mapping[str, Collection[int]] | None, others: int) -> None:
         """Check the writes of all namespaces, or only those at the chosen positions."""
         for namespace in log.namespaces:
-            if self._reader.over:
+            if self._reader.aborted:
                 return
             positions = None if chosen is None else chosen.get(namespace, ())
             async with aclosing(slices_of(log, namespace, positions, others)) as works:
                 async for work in works:
                     await self.check(work)
                     del work  # or two slices would be in memory while the next one is built
-                    if self._reader.over:
+                    if self._reader.aborted:
                         return
 
     async def check(self, work: Slice) -> None:
         """Read one slice from all nodes and count the correct keys; the rest wait for `settle`."""
         reader = self._reader
-        await reader.all(reader.read(work, node, work.demands) for node in reader.nodes)
-        async for key, demand in paced(work.demands.items()):
-            shown = work.shown(key, reader.nodes)
+        await reader.gather(reader.read(work, node, work.expectations) for node in reader.nodes)
+        async for key, expected in cooperatively(work.expectations.items()):
+            shown = work.digests_of(key, reader.nodes)
             # After a stop within a slice, keys that were not read from all nodes are not checked.
             if not shown or len(shown) != len(reader.nodes):
                 continue
-            if wrong := [node for node, digest in shown.items() if demand.violated_by(digest)]:
-                again = self._amiss.setdefault(work.namespace, Slice(work.namespace, work.entries))
-                again.demands[key], self._first[work.namespace, key] = demand, wrong
+            if wrong := [node for node, digest in shown.items() if expected.violated_by(digest)]:
+                again = self._mismatched.setdefault(work.namespace, Slice(work.namespace, work.entries))
+                again.expectations[key], self._first_wrong_nodes[work.namespace, key] = expected, wrong
                 for node, digest in shown.items():
                     again.seen.setdefault(node, {})[key] = digest
             else:
                 self._count(work, key, shown)
-        self._report(self._done)
-        if len(self._first) >= SLICE_KEYS:
+        self._report_progress(self._done)
+        if len(self._first_wrong_nodes) >= MAX_SLICE_KEYS:
             await self.settle()
 
     async def settle(self) -> None:
@@ -181,45 +181,50 @@ class _ReadBack:
 
         All slices are rechecked together, so that a node that lags in hundreds of namespaces does not cost 5 s each.
         """
-        amiss, firsts, self._amiss, self._first = self._amiss, self._first, {}, {}
-        late = await self._read_again(amiss.values())
-        async for (namespace, key), first in paced(firsts.items()):
-            work = amiss[namespace]
-            demand, shown = work.demands[key], work.shown(key, self._reader.nodes)
-            wrong = [node for node, digest in shown.items() if demand.violated_by(digest)]
+        mismatched, firsts, self._mismatched, self._first_wrong_nodes = (
+            self._mismatched,
+            self._first_wrong_nodes,
+            {},
+            {},
+        )
+        late = await self._read_again(mismatched.values())
+        async for (namespace, key), first in cooperatively(firsts.items()):
+            work = mismatched[namespace]
+            expected, shown = work.expectations[key], work.digests_of(key, self._reader.nodes)
+            wrong = [node for node, digest in shown.items() if expected.violated_by(digest)]
             if not shown or (wrong and late is None):
                 continue
             behind = late or {}
-            self._late.update({node: behind[node] for node in wrong if node in behind})
+            self._lagging.update({node: behind[node] for node in wrong if node in behind})
             healed = not wrong and any(node in shown for node in first)
             self._count(work, key, shown, behind, healed=healed)
-        self._report(self._done)
+        self._report_progress(self._done)
 
     def _count(
         self, work: Slice, key: str, digests: Mapping[str, int], behind: Collection[str] = (), *, healed: bool = False
     ) -> None:
-        demand = work.demands[key]
-        if self.counts.checked <= self._room:
+        expected = work.expectations[key]
+        if self.counts.checked <= self._log_capacity:
             self._log.extend(read_back_operations(work.namespace, key, digests, behind, healed, self._clock()))
-        shown = {node: demand.see(digest) for node, digest in digests.items()}
-        self.counts.count(work.namespace, key, demand, shown, behind, healed=healed)
+        shown = {node: expected.classify(digest) for node, digest in digests.items()}
+        self.counts.count(work.namespace, key, expected, shown, behind, healed=healed)
 
-    async def _read_again(self, amiss: Collection[Slice]) -> dict[str, str] | None:
+    async def _read_again(self, mismatched: Collection[Slice]) -> dict[str, str] | None:
         """Reread with back-off until each node is correct, has been caught up for 5 s, or is no longer waited for.
 
         Returns the lagging nodes with their reasons, or None after a stop.
         """
-        loop, reader, pauses = asyncio.get_running_loop(), self._reader, iter(PAUSES_S)
+        loop, reader, pauses = asyncio.get_running_loop(), self._reader, iter(RETRY_DELAYS_S)
         until = loop.time() + self._reread_s + self._wait_s
         since: dict[str, float] = {}
         differs_for_good = set[str]()
-        while not reader.over:
-            wrong = {node for node in reader.nodes if any(work.wrong(node) for work in amiss)}
+        while not reader.aborted:
+            wrong = {node for node in reader.nodes if any(work.wrong_keys(node) for work in mismatched)}
             at, late, left = loop.time(), dict[str, str](), dict[str, float]()
             for node in wrong - differs_for_good:
-                if why := self._standing.why_behind(node):
+                if why := self._catch_up_status.why_behind(node):
                     since.pop(node, None)
-                    if at < until and self._standing.worth_waiting(node):
+                    if at < until and self._catch_up_status.worth_waiting(node):
                         left[node] = until - at
                     else:
                         late[node] = why
@@ -229,12 +234,12 @@ class _ReadBack:
                     differs_for_good.add(node)
             if not left:
                 return late
-            await reader.pause(min(next(pauses, PAUSES_S[-1]), *left.values()))
-            for work in amiss:
-                await reader.all(reader.read(work, node, keys) for node in left if (keys := work.wrong(node)))
+            await reader.pause(min(next(pauses, RETRY_DELAYS_S[-1]), *left.values()))
+            for work in mismatched:
+                await reader.gather(reader.read(work, node, keys) for node in left if (keys := work.wrong_keys(node)))
         return None
 
-    def _report(self, done: int) -> None:
+    def _report_progress(self, done: int) -> None:
         """Report progress that never decreases, although a key read from one node may still wait for the others."""
         self._reported = max(self._reported, min(done, self.total))
         self._progress(self._reported, self.total)
@@ -242,26 +247,28 @@ class _ReadBack:
     # -- results
 
     @property
-    def without(self) -> tuple[UnreadNode, ...]:
+    def excluded_nodes(self) -> tuple[UnreadNode, ...]:
         """The nodes that don't count: left out, not caught up, or unreadable."""
-        given_up = self._reader.given_up.items()
+        given_up = self._reader.unreadable.items()
         return (
             *self._without,
-            *(UnreadNode(node, why) for node, why in self._late.items() if node not in self._reader.given_up),
+            *(UnreadNode(node, why) for node, why in self._lagging.items() if node not in self._reader.unreadable),
             *(UnreadNode(node, f"could not be read: {why}") for node, why in given_up),
         )
 
     def result(self, outcomes: tuple[int, int, int], seconds: float) -> Verification:
         """Build the result. ``outcomes`` counts the log's acknowledged, refused and indeterminate writes."""
         counts, nodes = self.counts, len(self.counts.configured)
-        read = nodes - len(self.without) if counts.checked else 0
-        found = Verification(seconds=seconds, without=self.without, unread=self._unread, nodes_read=read, nodes=nodes)
-        found = counts.filled_in(found, outcomes)
+        read = nodes - len(self.excluded_nodes) if counts.checked else 0
+        found = Verification(
+            seconds=seconds, without=self.excluded_nodes, unread=self._unread, nodes_read=read, nodes=nodes
+        )
+        found = counts.apply_to(found, outcomes)
         return replace(found, note="; ".join(self._notes(found)))
 
     @property
     def _unread(self) -> int:
-        return max(0, self.total - self.counts.checked) if self._reader.over else 0
+        return max(0, self.total - self.counts.checked) if self._reader.aborted else 0
 
     def _notes(self, found: Verification) -> list[str]:
         notes, reader = list[str](), self._reader
@@ -270,12 +277,12 @@ class _ReadBack:
             notes.append("nothing to check: no write was acknowledged")
         if reader.nodes and self._unread:
             notes.append(f"stopped after {found.checked:,} of {self.total:,} writes")
-        left_out = [f"{names[one.node]} ({one.why})" for one in found.without if one.node not in reader.given_up]
+        left_out = [f"{names[one.node]} ({one.why})" for one in found.without if one.node not in reader.unreadable]
         if left_out:
             notes.append(f"{'checked without' if found.checked else 'not read:'} {' and '.join(left_out)}")
         if found.not_caught_up:
             notes.append(f"{found.not_caught_up:,} acknowledged writes differ there and had not caught up")
-        notes += [f"{node} could not be read: {why}" for node, why in reader.given_up.items()]
+        notes += [f"{node} could not be read: {why}" for node, why in reader.unreadable.items()]
         if not reader.nodes:
             notes.append(f"no node was left to read from after {found.checked:,} of {self.total:,} writes")
         elif found.checked and not found.majority_read:

@@ -14,7 +14,7 @@ from enum import StrEnum
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.history.operation import Operation
 
-Stretch = tuple[float, float]
+Period = tuple[float, float]
 
 
 class Basis(StrEnum):
@@ -39,47 +39,47 @@ class NodeAvailability:
 
 
 @dataclass(slots=True)
-class _Asker:
+class _FailureTracker:
     """Tracks the periods in which one client's consecutive requests to a node failed."""
 
     failing_since: float | None = None
     refused: bool = False
     """Whether any failure of the current period was an error rather than a timeout."""
-    stretches: list[Stretch] = field(default_factory=list)
+    periods: list[Period] = field(default_factory=list)
 
     def failed(self, sent: float, *, refused: bool) -> None:
         if self.failing_since is None:
             self.failing_since, self.refused = sent, False
         self.refused = self.refused or refused
 
-    def served(self, answered: float, patience_s: float) -> None:
-        self.stretches.extend(self._open(answered, patience_s))
+    def served(self, responded_at: float, read_timeout_s: float) -> None:
+        self.periods.extend(self._current_period(responded_at, read_timeout_s))
         self.failing_since = None
 
-    def until(self, end: float, patience_s: float) -> list[Stretch]:
-        return [*self.stretches, *self._open(end, patience_s)]
+    def periods_until(self, end: float, read_timeout_s: float) -> list[Period]:
+        return [*self.periods, *self._current_period(end, read_timeout_s)]
 
-    def _open(self, end: float, patience_s: float) -> list[Stretch]:
+    def _current_period(self, end: float, read_timeout_s: float) -> list[Period]:
         since = self.failing_since
-        return [(since, end)] if since is not None and (self.refused or end - since >= patience_s) else []
+        return [(since, end)] if since is not None and (self.refused or end - since >= read_timeout_s) else []
 
 
 class ReadAvailability:
     """Collects the results of a run's reads and polls. All methods belong to one thread."""
 
-    def __init__(self, nodes: Sequence[str], patience_s: float) -> None:
+    def __init__(self, nodes: Sequence[str], read_timeout_s: float) -> None:
         self._nodes = tuple(nodes)
-        self._patience_s = patience_s
-        self._polls: dict[str, _Asker] = defaultdict(_Asker)
-        self._readers: dict[str, dict[int, _Asker]] = defaultdict(lambda: defaultdict(_Asker))
+        self._read_timeout_s = read_timeout_s
+        self._polls: dict[str, _FailureTracker] = defaultdict(_FailureTracker)
+        self._readers: dict[str, dict[int, _FailureTracker]] = defaultdict(lambda: defaultdict(_FailureTracker))
 
-    def polled(self, poll: Poll) -> None:
+    def record_poll(self, poll: Poll) -> None:
         if poll.kind is PollKind.ANSWER:
-            self._polls[poll.node].served(poll.answered, self._patience_s)
+            self._polls[poll.node].served(poll.answered, self._read_timeout_s)
         else:
             self._polls[poll.node].failed(poll.sent, refused=poll.kind is not PollKind.TIMEOUT)
 
-    def read(self, read: Operation) -> None:
+    def record_read(self, read: Operation) -> None:
         reader = self._readers[read.node][read.client]
         if not read.ok:
             reader.failed(read.start, refused=True)
@@ -89,25 +89,25 @@ class ReadAvailability:
     def between(self, start: float, end: float, basis: Basis) -> tuple[NodeAvailability, ...]:
         """Return each node's availability in a period. Pass `Basis.READS` if all nodes' registers were read
         throughout."""
-        without = {node: _joined(self._unserved(node, end), start, end) for node in self._nodes}
+        without = {node: _merge_and_clip(self._unserved(node, end), start, end) for node in self._nodes}
         nowhere = [(start, end)]
-        for stretches in without.values():
-            nowhere = _common(nowhere, stretches)
+        for periods in without.values():
+            nowhere = _intersection(nowhere, periods)
         found = []
-        for node, stretches in without.items():
-            alone = _length(stretches) - _length(_common(stretches, nowhere))
-            times = sum(_length([one]) - _length(_common([one], nowhere)) > 0 for one in stretches)
+        for node, periods in without.items():
+            alone = _total_seconds(periods) - _total_seconds(_intersection(periods, nowhere))
+            times = sum(_total_seconds([one]) - _total_seconds(_intersection([one], nowhere)) > 0 for one in periods)
             found.append(NodeAvailability(node, max(0.0, alone), times, basis))
         return tuple(found)
 
-    def _unserved(self, node: str, end: float) -> list[Stretch]:
-        met = [one for reader in self._readers[node].values() for one in reader.until(end, 0.0)]
-        return [*met, *self._polls[node].until(end, self._patience_s)]
+    def _unserved(self, node: str, end: float) -> list[Period]:
+        met = [one for reader in self._readers[node].values() for one in reader.periods_until(end, 0.0)]
+        return [*met, *self._polls[node].periods_until(end, self._read_timeout_s)]
 
 
-def _joined(stretches: Iterable[Stretch], start: float, end: float) -> list[Stretch]:
-    joined: list[Stretch] = []
-    for since, until in sorted((max(since, start), min(until, end)) for since, until in stretches):
+def _merge_and_clip(periods: Iterable[Period], start: float, end: float) -> list[Period]:
+    joined: list[Period] = []
+    for since, until in sorted((max(since, start), min(until, end)) for since, until in periods):
         if until <= since:
             continue
         if joined and since <= joined[-1][1]:
@@ -117,10 +117,10 @@ def _joined(stretches: Iterable[Stretch], start: float, end: float) -> list[Stre
     return joined
 
 
-def _common(some: Iterable[Stretch], others: Sequence[Stretch]) -> list[Stretch]:
+def _intersection(some: Iterable[Period], others: Sequence[Period]) -> list[Period]:
     pairs = ((max(a, c), min(b, d)) for a, b in some for c, d in others)
     return [(since, until) for since, until in pairs if since < until]
 
 
-def _length(stretches: Iterable[Stretch]) -> float:
-    return sum(until - since for since, until in stretches)
+def _total_seconds(periods: Iterable[Period]) -> float:
+    return sum(until - since for since, until in periods)

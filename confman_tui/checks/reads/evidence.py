@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from confman_tui.history.finding import Bar, Evidence
-from confman_tui.history.jepsen import FUNCTIONS
+from confman_tui.history.jepsen import JEPSEN_FUNCTIONS
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.register import GARBAGE
 from confman_tui.history.write_outcome import WriteOutcome
 
-_MOST_CONCURRENT = 8
+_MAX_CONCURRENT = 8
 
 
 def _value_text(value: int) -> str:
     return {NO_VALUE: "null", GARBAGE: "garbage"}.get(value, str(value))
 
 
-def unexplained(
+def violation_evidence(
     culprit: Operation, operations: Sequence[Operation], value_text: Callable[[int], str] = _value_text
 ) -> Evidence:
     """Show the culprit, the last write of the value that it saw, the preceding operations, and concurrent writes."""
@@ -25,7 +25,7 @@ def unexplained(
     def label(one: Operation) -> str:
         expected = f"{value_text(one.revision)}→" if one.kind is Kind.CAS else ""
         outcome = "" if one.ok else " (indeterminate)" if one.outcome is WriteOutcome.UNKNOWN else " (failed)"
-        return f"{FUNCTIONS[one.kind]} {expected}{value_text(one.value)}{outcome}"
+        return f"{JEPSEN_FUNCTIONS[one.kind]} {expected}{value_text(one.value)}{outcome}"
 
     seen = culprit.revision if culprit.kind is Kind.CAS else culprit.value
     others = [one for one in operations if one.key == culprit.key and one.start <= culprit.end and one != culprit]
@@ -38,7 +38,7 @@ def unexplained(
         *source[-1:],
         *[one for one in writes if one.ok and one.end < culprit.start][-2:],
         *[one for one in others if one.ok and one.end < culprit.start][-2:],
-        *[one for one in effective if one.end >= culprit.start][:_MOST_CONCURRENT],
+        *[one for one in effective if one.end >= culprit.start][:_MAX_CONCURRENT],
     }
     bars = (Bar(one.node, one.start, one.end, label(one), one == culprit) for one in shown)
     register = f"key {culprit.key}" if culprit.key else "the register"

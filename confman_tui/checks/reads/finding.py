@@ -5,18 +5,18 @@ from __future__ import annotations
 from dataclasses import replace
 from itertools import islice
 
-from confman_tui.checks.reads.evidence import unexplained
-from confman_tui.checks.reads.judgement import Promise, ReadsVerdict, StaleRead, judge
+from confman_tui.checks.reads.evidence import violation_evidence
+from confman_tui.checks.reads.judgement import ReadGuarantee, ReadsVerdict, StaleRead, analyse_reads
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.node_names import short_names
-from confman_tui.core.errors import EXIT_UNEXPLAINED_READ
-from confman_tui.history.finding import Finding, Status
+from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
+from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.systems.interface import Facts
 
 CHECK = "reads"
 UNKNOWN_PROMISE = (None, "whether the system promises linearizable reads is not known")
-MOST_READS = 250_000
+MAX_CHECKED_READS = 250_000
 """Enough for a run of some hours."""
 
 
@@ -35,10 +35,10 @@ def check_reads(
 ) -> tuple[ReadsVerdict, Finding]:
     """Check the reads of a run's registers; ``promise``: see `read_promise`."""
     every, culprits = history.log.of(Kind.REGISTER_READ), list[Operation]()
-    reads = list(islice(every, MOST_READS))
+    reads = list(islice(every, MAX_CHECKED_READS))
     dropped = sum(1 for _ in every)
     writes = [one for one in history.log.of(Kind.REGISTER_WRITE) if not dropped or one.start <= reads[-1].end]
-    verdict = judge(writes, reads, history.faults, on_unexplained=culprits.append)
+    verdict = analyse_reads(writes, reads, history.faults, on_unexplained=culprits.append)
     verdict = replace(verdict, promised=promise[0], promise=promise[1])
     if dropped:
         note = "; ".join(filter(None, (verdict.note, f"the last {dropped:,} reads were not checked")))
@@ -47,9 +47,9 @@ def check_reads(
     if not culprits:
         return verdict, finding
     first = min(culprits, key=lambda read: read.start)
-    evidence, node = unexplained(first, [*writes, *reads]), short_names([first.node])[first.node]
+    evidence, node = violation_evidence(first, [*writes, *reads]), short_names([first.node])[first.node]
     about = [
-        f"Seen as: {stale_words(one, node)}."
+        f"Seen as: {format_stale_read(one, node)}."
         for one in verdict.broken
         if (one.at, one.node) == (first.start, first.node)
     ]
@@ -63,7 +63,7 @@ def reads_finding(v: ReadsVerdict, *, strict: bool = False) -> Finding:
     parts = [f"{v.stale:,} of {v.reads:,} reads stale"]
     if v.stale:
         nodes = short_names(tuple(v.stale_by_node))
-        about = [f"up to {age_words(v.oldest_s, v.oldest_uncertainty_s)} old"] * bool(v.oldest_s)
+        about = [f"up to {format_age(v.oldest_s, v.oldest_uncertainty_s)} old"] * bool(v.oldest_s)
         about += [f"{count:,} from {nodes[node]}" for node, count in v.stale_by_node.items()]
         about += [f"{v.stale_unready:,} before the node was ready"] * bool(v.stale_unready)
         parts[-1] += f" ({', '.join(about)})"
@@ -71,32 +71,32 @@ def reads_finding(v: ReadsVerdict, *, strict: bool = False) -> Finding:
     parts += [f"{count:,} {what} violation{'s' * (count != 1)}" for what, count in violations.items() if count]
     parts += [f"{v.wrong:,} returned a value that was never written"] * bool(v.wrong)
     parts += [f"{v.refused:,} reads failed"] * bool(v.refused)
-    order = "not linearizable" if v.unexplained else "linearizable" if v.judged else "undecided"
+    order = "not linearizable" if v.unexplained else "linearizable" if v.conclusive else "undecided"
     summary = f"{order}, {', '.join(parts)}" + f"; {v.note}" * bool(v.note)
     violated = v.unexplained or v.stale > 0
     summary += f"; {v.promise}" * (violated and bool(v.promise))
-    finding = Finding(CHECK, Status.WARNING, summary, metrics={"reads": v.reads, "stale": v.stale})
+    finding = Finding(CHECK, FindingStatus.WARNING, summary, metrics={"reads": v.reads, "stale": v.stale})
     if v.unexplained and strict:
-        return replace(finding, status=Status.FAILED, exit_code=EXIT_UNEXPLAINED_READ, brief="reads unexplained")
+        return replace(finding, status=FindingStatus.FAILED, exit_code=EXIT_NOT_LINEARIZABLE, brief="reads unexplained")
     if violated and v.promise:  # runs saved up to 0.3.0 have none, and keep their verdict
         return replace(finding, brief="stale reads" if v.stale else "reads unexplained")
-    if v.judged and not v.unexplained:
-        return replace(finding, status=Status.PASSED)
+    if v.conclusive and not v.unexplained:
+        return replace(finding, status=FindingStatus.PASSED)
     return replace(finding, brief="reads undecided" * strict)
 
 
-def age_words(age_s: float | None, uncertainty_s: float) -> str:
+def format_age(age_s: float | None, uncertainty_s: float) -> str:
     """Format an age like ``0.45 ± 0.01 s``."""
     return "" if age_s is None else f"{age_s:.2f} ± {max(0.01, uncertainty_s):.2f} s"
 
 
-def stale_words(stale: StaleRead, node: str) -> str:
+def format_stale_read(stale: StaleRead, node: str) -> str:
     """Describe a read that violated a guarantee; ``node`` is the name of the node that responded."""
-    if Promise.WRITTEN in stale.broke:
+    if ReadGuarantee.WRITTEN in stale.broke:
         return f"{node} returned a value that was never written"
     whose = "this" if stale.fault is not None and stale.fault.node == stale.node else "another"
     during = f", {stale.fault.kind} of {whose} node" if stale.fault is not None else ""
     during += "" if stale.ready else ", not ready"
     if stale.age_s is not None:
-        return f"stale read from {node}: {age_words(stale.age_s, stale.uncertainty_s)} old{during}"
+        return f"stale read from {node}: {format_age(stale.age_s, stale.uncertainty_s)} old{during}"
     return f"{node} returned an older value than before{during}"

@@ -21,21 +21,21 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 
 from confman_tui.cluster.elections import Fault
-from confman_tui.history.linearizability import MOST_STEPS, Search
+from confman_tui.history.linearizability import MAX_STEPS, Search
 from confman_tui.history.operation import Operation
 from confman_tui.history.register import GARBAGE, NOT_READY, WRITER, apply, history_of, reader_name
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.settings.fault_kinds import HURTING
+from confman_tui.settings.fault_kinds import ALL_FAULTS
 
-LEAST_READS = 20
+MIN_READS = 20
 """With fewer successful reads, a register's check is inconclusive."""
-MOST_LISTED = 1000
+MAX_LISTED_READS = 1000
 AFTER_FAULT_S, AFTER_OWN_FAULT_S = 5.0, 60.0
 """How long after its end a fault is blamed for a stale read, from another node and from the faulty one: Confman may
 take half a minute to catch up."""
 
 
-class Promise(StrEnum):
+class ReadGuarantee(StrEnum):
     """A guarantee that a read can violate."""
 
     FRESH = "fresh"
@@ -58,7 +58,7 @@ class StaleRead:
     value: int
     newest: int
     """The newest value that had been acknowledged, or read by this client, by then."""
-    broke: tuple[Promise, ...]
+    broke: tuple[ReadGuarantee, ...]
     """The violated guarantees, at least one."""
     age_s: float | None = None
     """How long the value had been overwritten when the read was sent, ± ``uncertainty_s``; None if not stale."""
@@ -105,7 +105,7 @@ class ReadsVerdict:
     """`promised` as a sentence, with the reason."""
 
     @property
-    def judged(self) -> bool:
+    def conclusive(self) -> bool:
         return self.linearizable is not None
 
     @property
@@ -114,13 +114,13 @@ class ReadsVerdict:
         return self.linearizable is False or self.wrong > 0
 
 
-def judge(
+def analyse_reads(
     writes: Sequence[Operation],
     reads: Sequence[Operation],
     faults: Sequence[Fault] = (),
     *,
-    least_reads: int = LEAST_READS,
-    most_steps: int = MOST_STEPS,
+    min_reads: int = MIN_READS,
+    max_steps: int = MAX_STEPS,
     on_unexplained: Callable[[Operation], None] = lambda read: None,
 ) -> ReadsVerdict:
     """Check all registers. Each register's writes must be in sending order; ``max_steps`` is shared by all."""
@@ -136,16 +136,16 @@ def judge(
         register = Register()
         for write in of_writes:
             register.add(write)
-        answered = sorted((read for read in of_reads if read.ok), key=lambda read: read.start)
-        broken += [one for read in answered if (one := register.broken_by(read, faults)) is not None]
-        search = Search(history_of([*of_writes, *answered]), 0, apply)
-        if (verdict := search.run(most_steps // len(by_key))) is False:
+        successful = sorted((read for read in of_reads if read.ok), key=lambda read: read.start)
+        broken += [one for read in successful if (one := register.check_read(read, faults)) is not None]
+        search = Search(history_of([*of_writes, *successful]), 0, apply)
+        if (verdict := search.run(max_steps // len(by_key))) is False:
             on_unexplained(search.culprit)
         # a violation counts however few reads there were
-        if len(answered) < least_reads and verdict is not False:
+        if len(successful) < min_reads and verdict is not False:
             few, verdict = few + 1, None
         verdicts.append(verdict)
-    return _verdict(writes, reads, sorted(broken, key=lambda one: one.at), verdicts, few, least_reads)
+    return _verdict(writes, reads, sorted(broken, key=lambda one: one.at), verdicts, few, min_reads)
 
 
 def _verdict(
@@ -154,9 +154,9 @@ def _verdict(
     broken: Sequence[StaleRead],
     verdicts: Sequence[bool | None],
     few: int,
-    least_reads: int,
+    min_reads: int,
 ) -> ReadsVerdict:
-    stale = [one for one in broken if Promise.FRESH in one.broke]
+    stale = [one for one in broken if ReadGuarantee.FRESH in one.broke]
     oldest = max(stale, key=lambda one: one.age_s or 0.0, default=None)
     by_node: dict[str, int] = defaultdict(int)
     for one in stale:
@@ -166,7 +166,7 @@ def _verdict(
     if not verdicts:
         notes.append("no register was read")
     if few:
-        notes.append(f"{few} of {len(verdicts)} registers had fewer than {least_reads} reads: too few to check")
+        notes.append(f"{few} of {len(verdicts)} registers had fewer than {min_reads} reads: too few to check")
     if undecided := sum(verdict is None for verdict in verdicts) - few:
         notes.append(f"the linearizability search gave up on {undecided} of {len(verdicts)} registers")
     return ReadsVerdict(
@@ -180,16 +180,16 @@ def _verdict(
         stale_unready=sum(not one.ready for one in stale),
         oldest_s=oldest.age_s if oldest is not None else None,
         oldest_uncertainty_s=oldest.uncertainty_s if oldest is not None else 0.0,
-        read_your_writes_broken=_count(broken, Promise.READ_YOUR_WRITES),
-        monotonic_broken=_count(broken, Promise.MONOTONIC),
-        wrong=_count(broken, Promise.WRITTEN),
-        broken=tuple(broken[:MOST_LISTED]),
+        read_your_writes_broken=_count(broken, ReadGuarantee.READ_YOUR_WRITES),
+        monotonic_broken=_count(broken, ReadGuarantee.MONOTONIC),
+        wrong=_count(broken, ReadGuarantee.WRITTEN),
+        broken=tuple(broken[:MAX_LISTED_READS]),
         enough=bool(verdicts) and not few,
         note="; ".join(notes),
     )
 
 
-def _count(broken: Iterable[StaleRead], promise: Promise) -> int:
+def _count(broken: Iterable[StaleRead], promise: ReadGuarantee) -> int:
     return sum(promise in one.broke for one in broken)
 
 
@@ -201,7 +201,7 @@ class Register:
         self._live = live
         self._largest = 0
         self._by_value: dict[int, Operation] = {}
-        self._kept: list[Operation] = []
+        self._acknowledged: list[Operation] = []
         """The acknowledged writes. There is one writer, so their values and ends ascend together."""
         self._seen: dict[str, int] = {}
         """The largest value that each client has read."""
@@ -211,43 +211,47 @@ class Register:
         self._by_value[write.value] = write
         self._largest = write.value
         if write.outcome is WriteOutcome.ACKNOWLEDGED:
-            self._kept.append(write)
+            self._acknowledged.append(write)
 
-    def broken_by(self, read: Operation, faults: Sequence[Fault]) -> StaleRead | None:
+    def check_read(self, read: Operation, faults: Sequence[Fault]) -> StaleRead | None:
         """Return the read's violations, or None. A client's reads must come in order, each after the writes that ended
         before it began."""
         client, overwriting, seen = reader_name(read), None, 0
-        broke = [Promise.WRITTEN]
-        if self._may_be(read):
+        broke = [ReadGuarantee.WRITTEN]
+        if self._value_is_possible(read):
             overwriting, seen = self._overwritten_by(read.value, read.start), self._seen.get(client, 0)
             self._seen[client] = max(seen, read.value)
-            broke = [] if overwriting is None else [Promise.FRESH]
-            broke += [Promise.READ_YOUR_WRITES] if broke and read.client == WRITER else []
-            broke += [Promise.MONOTONIC] if read.value < seen and self._is_settled(read.value) else []
+            broke = [] if overwriting is None else [ReadGuarantee.FRESH]
+            broke += [ReadGuarantee.READ_YOUR_WRITES] if broke and read.client == WRITER else []
+            broke += [ReadGuarantee.MONOTONIC] if read.value < seen and self._is_settled(read.value) else []
         if not broke:
             return None
-        place = bisect_left(self._kept, read.start, key=lambda write: write.end)
-        newest = max(seen, self._kept[place - 1].value if place else 0)
+        place = bisect_left(self._acknowledged, read.start, key=lambda write: write.end)
+        newest = max(seen, self._acknowledged[place - 1].value if place else 0)
         value = 0 if read.value == GARBAGE else read.value
         stale = StaleRead(read.key, client, read.node, read.start, value, newest, tuple(broke))
         if overwriting is not None:
             half = (overwriting.end - overwriting.start) / 2
             stale = replace(stale, age_s=read.start - overwriting.end + half, uncertainty_s=half)
-        return replace(stale, fault=_fault_behind(read, faults), ready=read.revision != NOT_READY)
+        return replace(stale, fault=_likely_fault(read, faults), ready=read.revision != NOT_READY)
 
     def _overwritten_by(self, value: int, before: float) -> Operation | None:
         """Return the write that certainly replaced this value and was acknowledged before ``before``, if any."""
         if not self._is_settled(value):
             return None
-        place = bisect_right(self._kept, value, key=lambda write: write.value)
-        return self._kept[place] if place < len(self._kept) and self._kept[place].end < before else None
+        place = bisect_right(self._acknowledged, value, key=lambda write: write.value)
+        return (
+            self._acknowledged[place]
+            if place < len(self._acknowledged) and self._acknowledged[place].end < before
+            else None
+        )
 
     def _is_settled(self, value: int) -> bool:
         """Return whether the value can't reappear after later values: it was acknowledged, or never written."""
         write = self._by_value.get(value)
         return write is None or write.outcome is WriteOutcome.ACKNOWLEDGED
 
-    def _may_be(self, read: Operation) -> bool:
+    def _value_is_possible(self, read: Operation) -> bool:
         """Return whether the read's value can have been written before the read ended."""
         if read.value == GARBAGE:
             return False
@@ -259,11 +263,11 @@ class Register:
         return write.outcome is not WriteOutcome.REFUSED and write.start <= read.end
 
 
-def _fault_behind(read: Operation, faults: Sequence[Fault]) -> Fault | None:
+def _likely_fault(read: Operation, faults: Sequence[Fault]) -> Fault | None:
     """Return the fault that was active at a read or had just ended, preferring a fault of the read's node."""
     latest: dict[str, Fault] = {}
     for fault in faults:
-        if fault.kind in HURTING and fault.at <= read.start:
+        if fault.kind in ALL_FAULTS and fault.at <= read.start:
             latest[fault.node] = fault
         elif read.start - fault.at > (AFTER_OWN_FAULT_S if fault.node == read.node else AFTER_FAULT_S):
             latest.pop(fault.node, None)

@@ -45,12 +45,12 @@ class Codec:
             if kind in MESSAGES:
                 field.type, field.type_name = _Field.TYPE_MESSAGE, f".{kind}"
                 file.dependency[:] = {*file.dependency, kind}
-                read: _Convert = CODECS[kind]._arguments
-                write: _Convert = CODECS[kind]._values
+                read: _Convert = CODECS[kind]._convert_from_json
+                write: _Convert = CODECS[kind]._convert_to_json
             else:
                 field.type, read, write = _SCALARS.get(kind) or _enum(ENUMS[kind])
             if kind != declared:
-                field.label, read, write = _Field.LABEL_REPEATED, _each(read), _each(write)
+                field.label, read, write = _Field.LABEL_REPEATED, _repeated(read), _repeated(write)
             self._from_json[key], to_values[key] = read, write
         descriptor = _POOL.AddSerializedFile(file.SerializeToString()).message_types_by_name[name]
         self._class = message_factory.GetMessageClass(descriptor)
@@ -58,22 +58,22 @@ class Codec:
 
     def encode(self, body: bytes) -> bytes:
         """Convert a JSON body to protobuf. An unknown field raises KeyError instead of being dropped."""
-        return self._class(**self._arguments(msgspec.json.decode(body))).SerializeToString()
+        return self._class(**self._convert_from_json(msgspec.json.decode(body))).SerializeToString()
 
     def decode(self, message: bytes) -> dict[str, Any]:
         """Decode a protobuf message into fields for `to_json`, or raise MalformedError."""
         try:
-            return self._values(self._class.FromString(message))
+            return self._convert_to_json(self._class.FromString(message))
         except (DecodeError, UnicodeError):
             raise MalformedError("a message that can't be decoded") from None
 
-    def _arguments(self, values: dict[str, Any]) -> dict[str, Any]:
+    def _convert_from_json(self, values: dict[str, Any]) -> dict[str, Any]:
         convert = self._from_json
         for key, value in values.items():
             values[key] = convert[key](value)
         return values
 
-    def _values(self, message: Any) -> dict[str, Any]:
+    def _convert_to_json(self, message: Any) -> dict[str, Any]:
         values, fields = {}, self._to_json
         for field, value in message.ListFields():
             key, convert = fields[field]
@@ -89,7 +89,7 @@ def _enum(names: Sequence[str]) -> tuple[Any, _Convert, _Convert]:
     )
 
 
-def _each(convert: _Convert) -> _Convert:
+def _repeated(convert: _Convert) -> _Convert:
     return lambda items: list(map(convert, items[:]))  # a slice of protobuf's list is faster than its iterator
 
 
@@ -98,7 +98,7 @@ for _name in MESSAGES:
     CODECS[_name] = Codec(_name)
 
 
-def whole_fields(data: bytearray) -> int:
+def complete_fields_size(data: bytearray) -> int:
     """Return the length of the message's leading complete fields, which can be decoded without the rest."""
     end = 0
     try:

@@ -43,7 +43,7 @@ _CALLS_PER_BANDWIDTH_PING: Final = 32
 acknowledgement spreads the cost over many calls. Other pings are acknowledged at once."""
 
 
-class Status(NamedTuple):
+class GrpcStatus(NamedTuple):
     """How the server ended a call."""
 
     code: int
@@ -53,7 +53,7 @@ class Status(NamedTuple):
     """Any other value comes from a proxy, or from a server without gRPC."""
 
 
-_OK: Final = Status(0)
+_OK: Final = GrpcStatus(0)
 _UNKNOWN: Final = 2
 
 
@@ -85,7 +85,7 @@ class _Headers(NamedTuple):
     fields: Mapping[bytes, bytes]
     http_status: int | None
     is_grpc: bool
-    status: Status | None
+    status: GrpcStatus | None
 
 
 @lru_cache(maxsize=64)
@@ -97,7 +97,7 @@ def _decode_headers(block: bytes) -> _Headers:
     except (hpack.HPACKError, ValueError):
         raise MalformedError("headers that can't be decoded") from None
     http_status, code = _number(fields.pop(b":status", None)), _number(fields.get(b"grpc-status"))
-    status = None if code is None else Status(code, unquote(fields.get(b"grpc-message", b"")))
+    status = None if code is None else GrpcStatus(code, unquote(fields.get(b"grpc-message", b"")))
     return _Headers(fields, http_status, fields.get(b"content-type", b"").startswith(b"application/grpc"), status)
 
 
@@ -127,13 +127,13 @@ class Channel:
         """Create a channel that buffers at most ``limit`` response bytes."""
         self.ready = False
         """Whether the server's settings have arrived. Before that, no request has left."""
-        self.status: Status | None = _OK
+        self.status: GrpcStatus | None = _OK
         """The latest call's status; None while the call is in progress."""
         self.headers: Mapping[bytes, bytes] = {}
         self.body = bytearray()
         """Response messages that have not been taken, each behind its `PREFIX`."""
         self._limit = limit
-        self._received = b""
+        self._partial_frame = b""
         self._stream = -1
         self._closing = False
         self._unsent: bytes | memoryview = b""
@@ -145,7 +145,7 @@ class Channel:
         self._open_block: tuple[int, int, bytes] | None = None
         """Flags, stream and bytes of a header block that is being continued."""
         self._control_frames = 0
-        self._held_ack = b""
+        self._delayed_ping_ack = b""
 
     @staticmethod
     def preface() -> bytes:
@@ -173,7 +173,7 @@ class Channel:
         self._stream_window, self._stream_consumed, self._control_frames = self._initial_window, 0, 0
         out = _frame(_HEADERS, _END_HEADERS, stream, headers)
         if stream % (2 * _CALLS_PER_BANDWIDTH_PING) == 1:
-            out, self._held_ack = self._held_ack + out, b""
+            out, self._delayed_ping_ack = self._delayed_ping_ack + out, b""
         data = PREFIX.pack(0, len(message)) + message
         size = len(data)
         if size <= self._frame_bytes and size <= self._connection_window and size <= self._stream_window:
@@ -181,7 +181,10 @@ class Channel:
             self._stream_window -= size
             return out + _frame(_DATA, self._last_flags, stream, data)
         self._unsent = memoryview(data)
-        out, self._held_ack = self._held_ack + out, b""  # the estimate lets the server widen its windows
+        out, self._delayed_ping_ack = (
+            self._delayed_ping_ack + out,
+            b"",
+        )  # the estimate lets the server widen its windows
         return out + self._send_more()
 
     def finish(self) -> bytes:
@@ -219,7 +222,7 @@ class Channel:
         """Process bytes from the server; empty ones mean that it closed the connection."""
         if not data:
             raise InterruptedCallError("connection closed")
-        data, at, out = self._received + data, 0, b""
+        data, at, out = self._partial_frame + data, 0, b""
         size = len(data)
         while size - at >= 9:
             word, flags, stream = _FRAME.unpack_from(data, at)
@@ -245,7 +248,7 @@ class Channel:
                 out += self._on_control(kind, flags, stream, payload)
         if self._control_frames > MAX_CONTROL_FRAMES:
             raise TooLargeError("frames without end")
-        self._received = data[at:]
+        self._partial_frame = data[at:]
         return out + self._send_more() if self._unsent else out
 
     def _is_current(self, stream: int) -> bool:
@@ -273,7 +276,7 @@ class Channel:
         fields, http_status, is_grpc, status = _decode_headers(block)
         if not self.headers:
             if http_status is not None and http_status >= 300:
-                self.status, self._closing, self._unsent = Status(_UNKNOWN, "", http_status), True, b""
+                self.status, self._closing, self._unsent = GrpcStatus(_UNKNOWN, "", http_status), True, b""
                 return
             if http_status != 200 or not is_grpc:
                 raise MalformedError("a response that is not gRPC")
@@ -325,9 +328,9 @@ class Channel:
                 self._stream_window += increment
         elif kind == _PING and not flags & _ACK:
             ack = _frame(_PING, _ACK, 0, payload)
-            if payload != _BANDWIDTH_PING or self._held_ack or self._unsent:
+            if payload != _BANDWIDTH_PING or self._delayed_ping_ack or self._unsent:
                 return ack
-            self._held_ack = ack
+            self._delayed_ping_ack = ack
         elif kind == _SETTINGS and not flags & _ACK:
             self._on_settings(payload)
             return _frame(_SETTINGS, _ACK, 0)

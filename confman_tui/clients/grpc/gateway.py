@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from confman_tui.clients.grpc.codec import CODECS, to_json, whole_fields
+from confman_tui.clients.grpc.codec import CODECS, complete_fields_size, to_json
 from confman_tui.clients.grpc.errors import MalformedError
-from confman_tui.clients.grpc.framing import PREFIX, Channel, Status, request_headers
+from confman_tui.clients.grpc.framing import PREFIX, Channel, GrpcStatus, request_headers
 from confman_tui.systems.etcd_messages import METADATA, METHODS, PACKAGE
 
 _HTTP_STATUS: Final = {
@@ -65,7 +65,7 @@ class Route:
         return b"".join(lines)
 
 
-def _error(status: Status) -> bytes:
+def _error(status: GrpcStatus) -> bytes:
     return to_json({"code": status.code, "message": status.message})
 
 
@@ -76,25 +76,25 @@ class LongRange:
         self._decode = route.decode
         self._compressed, self._left = PREFIX.unpack_from(channel.body)
         del channel.body[: PREFIX.size]
-        self._others: dict[str, object] = {}
+        self._unwritten_fields: dict[str, object] = {}
         self._in_list = False
 
-    def more(self, channel: Channel) -> bytes:
+    def next_part(self, channel: Channel) -> bytes:
         """Return the next part of the JSON body, or raise MalformedError."""
-        size = whole_fields(channel.body)
+        size = complete_fields_size(channel.body)
         self._left -= size
         fields = self._decode(bytes(channel.body[:size]))
         del channel.body[:size]
         items, part = fields.pop("kvs", None), b""
-        self._others |= fields
+        self._unwritten_fields |= fields
         if items:
             if self._in_list:
                 part = b"," + to_json(items)[1:-1]
             else:
-                part = to_json({"header": self._others.pop("header", None), "kvs": items})[:-2]
+                part = to_json({"header": self._unwritten_fields.pop("header", None), "kvs": items})[:-2]
             self._in_list = True
         if channel.status is None:
             return part
         if channel.status.code or self._compressed or self._left or channel.body or not self._in_list:
             raise MalformedError("a truncated message")
-        return part + (b"]," if self._others else b"]") + to_json(self._others)[1:]
+        return part + (b"]," if self._unwritten_fields else b"]") + to_json(self._unwritten_fields)[1:]

@@ -11,14 +11,14 @@ from typing import Final, cast
 
 import httpx
 
-from confman_tui.clients.bounds import KEPT_LIST_BYTES, MB
+from confman_tui.clients.bounds import MAX_BUFFERED_BYTES, MB
 from confman_tui.clients.grpc.errors import GrpcError, InterruptedCallError
 from confman_tui.clients.grpc.framing import Channel
 from confman_tui.clients.grpc.gateway import LongRange, Route
 from confman_tui.clients.light_transport import LightTransport, Origin, origin_of
 from confman_tui.clients.tls import http2_context
 
-LONG_BYTES: Final = MB
+STREAMING_THRESHOLD_BYTES: Final = MB
 """Beyond this, a range response is passed on as it arrives, and no more is read than the caller takes."""
 
 
@@ -26,7 +26,7 @@ class _Connection(asyncio.Protocol):
     _transport: asyncio.Transport
 
     def __init__(self) -> None:
-        self.channel = Channel(KEPT_LIST_BYTES)
+        self.channel = Channel(MAX_BUFFERED_BYTES)
         self.failure: Exception | None = None
         self._changed = asyncio.Event()
         self._paused = False
@@ -44,7 +44,7 @@ class _Connection(asyncio.Protocol):
             self.close(error)
             return
         self._changed.set()
-        if len(self.channel.body) > LONG_BYTES and self.channel.status is None and not self._paused:
+        if len(self.channel.body) > STREAMING_THRESHOLD_BYTES and self.channel.status is None and not self._paused:
             self._paused = True
             self._transport.pause_reading()
 
@@ -56,7 +56,7 @@ class _Connection(asyncio.Protocol):
         if data and not self._transport.is_closing():
             self._transport.write(data)
 
-    async def progress(self) -> None:
+    async def wait_for_data(self) -> None:
         """Wait for new data. A failure is raised only after the data that preceded it was consumed."""
         if not self._changed.is_set():
             if self.failure is not None:
@@ -83,7 +83,7 @@ def _httpx_errors() -> Iterator[None]:
         raise httpx.RemoteProtocolError(str(error)) from error
 
 
-class _Body(httpx.AsyncByteStream):
+class _StreamedBody(httpx.AsyncByteStream):
     def __init__(self, connection: _Connection, more: Callable[[Channel], bytes], release: Callable[[], None]) -> None:
         self._connection, self._more, self._release = connection, more, release
 
@@ -96,7 +96,7 @@ class _Body(httpx.AsyncByteStream):
                     yield part
                 if ended:
                     return
-                await self._connection.progress()
+                await self._connection.wait_for_data()
 
     async def aclose(self) -> None:
         self._release()
@@ -108,7 +108,7 @@ class GrpcTransport(LightTransport):
     def __init__(self, tls: ssl.SSLContext) -> None:
         super().__init__(tls)
         self._http2_tls = http2_context(tls)
-        self._channels: dict[Origin, list[_Connection]] = {}
+        self._idle_grpc_connections: dict[Origin, list[_Connection]] = {}
         self._route = lru_cache(maxsize=128)(Route)
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
@@ -118,7 +118,7 @@ class GrpcTransport(LightTransport):
         headers = tuple(field for field in request.headers.multi_items() if field[0] != "content-length")
         route = self._route(url.scheme == "https", url.netloc.decode(), url.path, headers)
         message, origin = route.encode(request.content), origin_of(url)
-        connection = self._take(origin) or await self._connect(request, _Connection, self._http2_tls)
+        connection = self._take_idle(origin) or await self._connect(request, _Connection, self._http2_tls)
         try:
             with _httpx_errors():
                 return await self._call(origin, connection, route, message)
@@ -129,7 +129,7 @@ class GrpcTransport(LightTransport):
     async def _call(self, origin: Origin, connection: _Connection, route: Route, message: bytes) -> httpx.Response:
         channel = connection.channel
         while not channel.ready:
-            await connection.progress()
+            await connection.wait_for_data()
         connection.send(channel.start(route.headers, message, keep_open=route.streaming))
         while channel.status is None:
             if route.one_reply:
@@ -137,16 +137,20 @@ class GrpcTransport(LightTransport):
                     connection.send(channel.finish())
                     self._release(origin, connection)
                     return httpx.Response(200, stream=httpx.ByteStream(reply))
-            elif (route.streaming and channel.body) or (route.is_range and len(channel.body) > LONG_BYTES):
-                more = route.lines if route.streaming else LongRange(route, channel).more
-                return httpx.Response(200, stream=_Body(connection, more, lambda: self._release(origin, connection)))
-            await connection.progress()
+            elif (route.streaming and channel.body) or (
+                route.is_range and len(channel.body) > STREAMING_THRESHOLD_BYTES
+            ):
+                more = route.lines if route.streaming else LongRange(route, channel).next_part
+                return httpx.Response(
+                    200, stream=_StreamedBody(connection, more, lambda: self._release(origin, connection))
+                )
+            await connection.wait_for_data()
         status, body = route.response(channel)
         self._release(origin, connection)
         return httpx.Response(status, stream=httpx.ByteStream(body))
 
-    def _take(self, origin: Origin) -> _Connection | None:
-        idle = self._channels.setdefault(origin, [])
+    def _take_idle(self, origin: Origin) -> _Connection | None:
+        idle = self._idle_grpc_connections.setdefault(origin, [])
         while idle:
             connection = idle.pop()
             if connection.failure is None and connection.channel.reusable:
@@ -155,13 +159,13 @@ class GrpcTransport(LightTransport):
         return None
 
     def _release(self, origin: Origin, connection: _Connection) -> None:
-        if connection.channel.reusable and origin in self._channels:
-            self._channels[origin].append(connection)
+        if connection.channel.reusable and origin in self._idle_grpc_connections:
+            self._idle_grpc_connections[origin].append(connection)
         else:
             connection.close()
 
     async def aclose(self) -> None:
         await super().aclose()
-        while self._channels:
-            for connection in self._channels.popitem()[1]:
+        while self._idle_grpc_connections:
+            for connection in self._idle_grpc_connections.popitem()[1]:
                 connection.close()

@@ -36,7 +36,7 @@ class Durations:
     def mean_ms(self) -> float | None:
         return self.total_ms / self.count if self.count else None
 
-    def with_more(self, more: Durations) -> Durations:
+    def merged(self, more: Durations) -> Durations:
         return Durations(
             self.count + more.count,
             self.total_ms + more.total_ms,
@@ -82,7 +82,7 @@ class NodeActivity:
     restarts: int = 0
     """Process restarts. Activity between the last scrape and a restart is lost."""
 
-    def with_more(self, more: NodeActivity) -> NodeActivity:
+    def merged(self, more: NodeActivity) -> NodeActivity:
         return NodeActivity(
             since=min(self.since, more.since),
             until=max(self.until, more.until),
@@ -90,10 +90,10 @@ class NodeActivity:
             to_leader=self.to_leader + more.to_leader,
             to_follower=self.to_follower + more.to_follower,
             pre_votes=self.pre_votes + more.pre_votes,
-            heartbeats=self.heartbeats.with_more(more.heartbeats),
-            appends=self.appends.with_more(more.appends),
-            applies=self.applies.with_more(more.applies),
-            flushes=self.flushes.with_more(more.flushes),
+            heartbeats=self.heartbeats.merged(more.heartbeats),
+            appends=self.appends.merged(more.appends),
+            applies=self.applies.merged(more.applies),
+            flushes=self.flushes.merged(more.flushes),
             deleted_bytes=self.deleted_bytes + more.deleted_bytes,
             slow_applies=self.slow_applies + more.slow_applies,
             pending=max(self.pending, more.pending),
@@ -133,4 +133,4 @@ class NodeScrape:
 
 def sum_of(activities: Iterable[NodeActivity]) -> NodeActivity | None:
     found = tuple(activities)
-    return reduce(NodeActivity.with_more, found) if found else None
+    return reduce(NodeActivity.merged, found) if found else None

@@ -17,17 +17,17 @@ from prometheus_client.samples import Sample
 from confman_tui.clients.metrics.totals import Histogram, NodeTotals
 from confman_tui.systems.interface import Series
 
-MOST_LINES: Final = 1000
+MAX_LINES: Final = 1000
 """Three nodes need 100 lines, each further one 20."""
-LINE_CHARACTERS: Final = 500
+MAX_LINE_CHARS: Final = 500
 """A recorded line has up to 250."""
-LARGEST: Final = 2**53
+MAX_COUNT: Final = 2**53
 """Floats are not exact above this."""
 
-_OF_HISTOGRAM: Final = tuple(f"_{part}{end}" for part in ("bucket", "sum", "count") for end in "{ ")
+_HISTOGRAM_SUFFIXES: Final = tuple(f"_{part}{end}" for part in ("bucket", "sum", "count") for end in "{ ")
 _P99: Final = 'quantile="0.99"'
 _PROCESS_START: Final = re.compile(r"\nprocess_start_time_seconds (\d{1,12}(?:\.\d{1,20})?(?:e\+\d\d)?)\s")
-_NONE: Final = NodeTotals()
+_ZERO_TOTALS: Final = NodeTotals()
 
 
 class ExpositionError(ValueError):
@@ -46,15 +46,15 @@ def parse(body: bytes, wanted: Mapping[str, Sequence[Series]]) -> NodeTotals:
     lines = [line for line in text.split("\n") if line.startswith(names)]
     found: dict[str, int | Histogram] = {}
     each: dict[tuple[str, str], Histogram] = {}
-    left = MOST_LINES
+    left = MAX_LINES
     for field, several in wanted.items():
-        is_histogram = isinstance(getattr(_NONE, field), Histogram)
+        is_histogram = isinstance(getattr(_ZERO_TOTALS, field), Histogram)
         sums = _Sums()
         for series in several:
-            used = [line for line in lines if _is_of(line, series, is_histogram)]
+            used = [line for line in lines if _belongs_to_series(line, series, is_histogram)]
             used = _without_legacy_copies(used)
             left -= len(used)
-            if left < 0 or any(len(line) > LINE_CHARACTERS for line in used):
+            if left < 0 or any(len(line) > MAX_LINE_CHARS for line in used):
                 raise ExpositionError("far more lines than a node's metrics have")
             sums.add(_samples(used), series)
         found[field] = (
@@ -74,11 +74,13 @@ def gauge(body: bytes, series: Series) -> int:
     return parse(body, {"pending": (series,)}).pending
 
 
-def _is_of(line: str, series: Series, is_histogram: bool) -> bool:
+def _belongs_to_series(line: str, series: Series, is_histogram: bool) -> bool:
     if not line.startswith(series.name) or series.label not in line:
         return False
     return (
-        any(part in line for part in (*_OF_HISTOGRAM, _P99)) if is_histogram else line[len(series.name) :][:1] in "{ "
+        any(part in line for part in (*_HISTOGRAM_SUFFIXES, _P99))
+        if is_histogram
+        else line[len(series.name) :][:1] in "{ "
     )
 
 
@@ -109,25 +111,25 @@ class _Sums:
                 name = f"{sample.name.removesuffix('_sum').removesuffix('_count')}{sample.labels}"
                 if "quantile" in sample.labels:
                     if not isnan(sample.value):  # as it is while nothing happens
-                        self.p99_ms = max(self.p99_ms or 0.0, _number(sample.value) * series.ms)
+                        self.p99_ms = max(self.p99_ms or 0.0, _checked_float(sample.value) * series.ms)
                 elif sample.name.endswith("_bucket"):
-                    self.buckets[float(sample.labels["le"]) * series.ms] += _whole(sample.value)
+                    self.buckets[float(sample.labels["le"]) * series.ms] += _checked_int(sample.value)
                 elif sample.name.endswith("_sum") and not series.name.endswith("_sum"):
-                    self.totals_ms[name] += _number(sample.value) * series.ms
+                    self.totals_ms[name] += _checked_float(sample.value) * series.ms
                 elif series.largest:
-                    self.count = max(self.count, _whole(sample.value))
+                    self.count = max(self.count, _checked_int(sample.value))
                 else:
-                    self.count += _whole(sample.value)
-                    self.counts[name] += _whole(sample.value)
+                    self.count += _checked_int(sample.value)
+                    self.counts[name] += _checked_int(sample.value)
         except (ValueError, KeyError, OverflowError) as error:
             raise ExpositionError("metrics with impossible values") from error
 
 
-def _number(value: float) -> float:
-    if not (isfinite(value) and 0 <= value <= LARGEST):
+def _checked_float(value: float) -> float:
+    if not (isfinite(value) and 0 <= value <= MAX_COUNT):
         raise ValueError(value)
     return float(value)
 
 
-def _whole(value: float) -> int:
-    return int(_number(value))
+def _checked_int(value: float) -> int:
+    return int(_checked_float(value))

@@ -11,7 +11,7 @@ from math import isfinite
 from typing import Final
 
 from confman_tui.clients.metrics.activity import HealthMetrics
-from confman_tui.clients.metrics.exposition import LARGEST, MOST_LINES
+from confman_tui.clients.metrics.exposition import MAX_COUNT, MAX_LINES
 from confman_tui.clients.metrics.totals import Histogram
 from confman_tui.systems.interface import Metrics
 
@@ -73,7 +73,7 @@ def _value(body: bytes, name: str) -> int | None:
 def _samples(body: bytes, name: str) -> Iterator[tuple[bytes, float]]:
     """Yield the labels and value of a metric's valid samples. Searching is far cheaper than parsing it all."""
     pattern = b"\n" + re.escape(name.encode()) + rb"(\{[^\n]{0,500}\})? (\S{1,40})"
-    for found in islice(re.finditer(pattern, body), MOST_LINES) if name else ():
+    for found in islice(re.finditer(pattern, body), MAX_LINES) if name else ():
         with suppress(ValueError):
-            if 0 <= (value := float(found[2])) <= LARGEST:
+            if 0 <= (value := float(found[2])) <= MAX_COUNT:
                 yield found[1] or b"", value

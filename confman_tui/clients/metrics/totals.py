@@ -68,7 +68,7 @@ class NodeTotals:
         one, only that series is new: Consul drops idle series.
         """
         if self.process_start is None or before.process_start is None:
-            restarted = self._counts_below(before)
+            restarted = self._any_counter_fell(before)
         else:
             restarted = abs(self.process_start - before.process_start) > _START_JITTER_S
         before = NodeTotals() if restarted else self._without_dropped_series(before)
@@ -100,7 +100,7 @@ class NodeTotals:
                 before = replace(before, **{name: total})
         return before
 
-    def _counts_below(self, before: NodeTotals) -> bool:
+    def _any_counter_fell(self, before: NodeTotals) -> bool:
         counted = [item.name for item in fields(self) if item.name not in ("pending", "process_start", "series")]
         pairs = ((getattr(self, name), getattr(before, name)) for name in counted)
         return any(now.count < then.count if isinstance(now, Histogram) else now < then for now, then in pairs)

@@ -16,7 +16,7 @@ _HISTORY_S = 180.0
 class Gap:
     """A period between two acknowledgements. Late acknowledgements can increase its longest wait."""
 
-    __slots__ = ("bounds", "counts", "end", "intended", "longest_wait", "start")
+    __slots__ = ("bounds", "end", "intended", "is_downtime", "longest_wait", "start")
 
     def __init__(self, start: float, end: float | None, bounds: Bounds, intended: int, counts: bool) -> None:
         self.start = start
@@ -24,7 +24,7 @@ class Gap:
         self.bounds = bounds
         self.intended = intended
         """The number of writes started within the gap."""
-        self.counts = counts
+        self.is_downtime = counts
         self.longest_wait = 0.0
 
     @property
@@ -49,32 +49,32 @@ class AckHistory:
 
     def __init__(self) -> None:
         self._counts: Counter[int] = Counter()
-        self._gaps: dict[int, Gap] = {}
+        self._longest_gap_by_bin: dict[int, Gap] = {}
 
     def add(self, times: Iterable[float]) -> None:
         self._counts.update([floor(at * BINS_PER_SECOND) for at in times])
 
-    def keep(self, gap: Gap) -> None:
+    def add_gap(self, gap: Gap) -> None:
         """Record a gap, unless a longer gap ended in the same bin."""
         assert gap.end is not None
         index = floor(gap.end * BINS_PER_SECOND)
-        held = self._gaps.get(index)
+        held = self._longest_gap_by_bin.get(index)
         if held is None or gap.length > held.length:
-            self._gaps[index] = gap
+            self._longest_gap_by_bin[index] = gap
 
-    def forget(self, now: float) -> None:
+    def forget_old(self, now: float) -> None:
         oldest = floor((now - _HISTORY_S) * BINS_PER_SECOND)
-        for kept in (self._counts, self._gaps):
+        for kept in (self._counts, self._longest_gap_by_bin):
             while kept and (index := next(iter(kept))) < oldest:
                 del kept[index]
 
-    def between(self, since: float, until: float) -> int:
+    def count_between(self, since: float, until: float) -> int:
         """Count the acknowledgements in [since, until), both rounded to 100 ms."""
         first, last = round(since * BINS_PER_SECOND), round(until * BINS_PER_SECOND)
         counts = self._counts
         return sum(counts[index] for index in range(first, last))
 
-    def per_tenth(self, since: float, until: float) -> tuple[tuple[float, int], ...]:
+    def counts_per_bin(self, since: float, until: float) -> tuple[tuple[float, int], ...]:
         """Return (bin start, acknowledgements) for each bin of the period, empty bins included."""
         counts = self._counts
         return tuple(
@@ -85,9 +85,9 @@ class AckHistory:
     def longest_gap(self, since: float, until: float) -> tuple[WriteWindow, bool] | None:
         """Return the longest finished gap (20 ms or more) that touches the period, and whether it is downtime."""
         found: Gap | None = None
-        for gap in self._gaps.values():
+        for gap in self._longest_gap_by_bin.values():
             if gap.end is None or not (gap.end > since and gap.start < until):
                 continue
             if found is None or gap.length > found.length:
                 found = gap
-        return None if found is None else (found.window(), found.counts)
+        return None if found is None else (found.window(), found.is_downtime)

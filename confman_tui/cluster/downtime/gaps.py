@@ -15,7 +15,7 @@ from operator import sub
 
 from confman_tui.cluster.downtime.ack_history import AckHistory, Gap
 from confman_tui.cluster.downtime.outage_bounds import Bounds, OutageBounds
-from confman_tui.cluster.downtime.usual_gap import LEAST_WINDOW_S, UsualGap
+from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S, UsualGap
 from confman_tui.cluster.elections import WriteWindow
 
 SLOTS_PER_SECOND = 20
@@ -25,10 +25,10 @@ SETTLE_S = 0.15
 """Younger events wait for earlier ones: the probe's process and workers batch reports for up to 50 ms."""
 
 _RECENT_STARTS = 256
-_KEPT_GAP_S = 0.02
-_LEAST_AT_ONCE = 16
-_MARK_EVERY_S = 0.005
-_KEPT_WINDOWS = 256
+_MIN_GAP_S = 0.02
+_MIN_ACKS_PER_BATCH = 16
+_ON_START_INTERVAL_S = 0.005
+_MAX_WINDOWS = 256
 
 
 _Ack = tuple[float, float, float, str]
@@ -36,7 +36,7 @@ _Ack = tuple[float, float, float, str]
 
 
 @dataclass(frozen=True, slots=True)
-class Drained:
+class WriteActivity:
     """The acknowledgements and downtime windows since the last `WriteStream.drain`."""
 
     at: float
@@ -67,7 +67,7 @@ class WriteStream:
         self._mark_start = on_start
         self.last_ack: float | None = None
         """When the last write was acknowledged, as reported; may be later than `last_processed_ack`."""
-        self.latest: Mapping[str, tuple[float, float]] = {}
+        self.latest_write_by_node: Mapping[str, tuple[float, float]] = {}
         """When each node's last write was sent and acknowledged, as of the last `drain`."""
         self.settle_s = SETTLE_S
         """How long to wait for late reports; longer if other processes report writes."""
@@ -84,16 +84,16 @@ class WriteStream:
         self.history = AckHistory()
         self.usual = UsualGap()
         self._ack: float | None = None
-        self._from: float | None = None
+        self._gap_start: float | None = None
         self._first_after: float | None = None
-        self._first_try: float | None = None
-        self._edge = 0.0
+        self._first_attempt_since_ack: float | None = None
+        self._attempt_spacing_s = 0.0
         self._intended = 0
-        self._windows: deque[Gap] = deque(maxlen=_KEPT_WINDOWS)
+        self._windows: deque[Gap] = deque(maxlen=_MAX_WINDOWS)
 
     def started(self, at: float) -> None:
         """Report the start of a write, from any thread."""
-        if self._mark_start is not None and at - (self.last_started or 0.0) >= _MARK_EVERY_S:
+        if self._mark_start is not None and at - (self.last_started or 0.0) >= _ON_START_INTERVAL_S:
             self._mark_start(at)
         self.last_started = at
         self._report_start(at)
@@ -117,11 +117,11 @@ class WriteStream:
             self.last_ack = acks[-1][0]
             self._acks_in.extend(acks)
 
-    def drain(self, now: float) -> Drained:
+    def drain(self, now: float) -> WriteActivity:
         """Process the reports older than `settle_s`. Call several times a second, from one thread only."""
         take = self._acks_in.popleft
         acks = [take() for _ in range(len(self._acks_in))]
-        self.latest = {node: (started, at) for at, started, _, node in acks}
+        self.latest_write_by_node = {node: (started, at) for at, started, _, node in acks}
         slots = Counter([floor(ack[0] * SLOTS_PER_SECOND) for ack in acks])
         self._pending_acks += acks
         take_start = self._started_in.popleft
@@ -131,10 +131,10 @@ class WriteStream:
             self._pending_starts = [start for start in self._pending_starts if start not in never]
         self._pending_acks.sort()
         self._pending_starts.sort()
-        self.evidence.take_in()
-        closed = list(self._settle(now - self.settle_s))
-        self.history.forget(now)
-        return Drained(
+        self.evidence.process_reports()
+        closed = list(self._process_until(now - self.settle_s))
+        self.history.forget_old(now)
+        return WriteActivity(
             at=now,
             counts=tuple((slot / SLOTS_PER_SECOND, slots[slot]) for slot in sorted(slots)),
             open_window=self._open_window(now),
@@ -147,7 +147,7 @@ class WriteStream:
         return tuple(gap.window() for gap in self._windows)
 
     @property
-    def settled_until(self) -> float | None:
+    def last_processed_ack(self) -> float | None:
         return self._ack
 
     def last_ack_before(self, at: float) -> float | None:
@@ -158,7 +158,7 @@ class WriteStream:
         reported = (ack[0] for ack in (*self._pending_acks, *self._acks_in.copy()))
         return max((acked for acked in reported if acked <= at), default=self._ack)
 
-    def _settle(self, horizon: float) -> Iterator[Gap]:
+    def _process_until(self, horizon: float) -> Iterator[Gap]:
         starts, acks = self._pending_starts, self._pending_acks
         start_count = bisect_right(starts, horizon)
         ack_count = bisect_right(acks, (horizon, float("inf")))
@@ -186,10 +186,10 @@ class WriteStream:
         Processing thousands a second one by one would take several per cent of the load's CPU time.
         """
         before = self._ack
-        if before is None or len(acks) < _LEAST_AT_ONCE or not 0 < acks[0][0] - before < _KEPT_GAP_S:
+        if before is None or len(acks) < _MIN_ACKS_PER_BATCH or not 0 < acks[0][0] - before < _MIN_GAP_S:
             return False
         times = [ack[0] for ack in acks]
-        if max(map(sub, times[1:], times)) >= _KEPT_GAP_S:
+        if max(map(sub, times[1:], times)) >= _MIN_GAP_S:
             return False
         ended = next((gap.end for gap in reversed(self._windows) if gap.end is not None), None)
         return ended is None or min(ack[2] for ack in acks) >= ended
@@ -206,9 +206,9 @@ class WriteStream:
         self._bounds.waits.add([(ack[0], ack[0] - ack[1]) for ack in acks])
         times = sorted({ack[0] for ack in acks})
         self.usual.add_between([before, *times])
-        self._ack = self._from = last
-        self._first_after = self._first_try = None
-        self._edge = 0.0
+        self._ack = self._gap_start = last
+        self._first_after = self._first_attempt_since_ack = None
+        self._attempt_spacing_s = 0.0
         self._intended = 0
 
     def _on_start(self, at: float) -> None:
@@ -216,64 +216,70 @@ class WriteStream:
         if before is not None and at < before:
             self._intended += 1
             return
-        if self._first_try is None:
-            self._first_try = at
+        if self._first_attempt_since_ack is None:
+            self._first_attempt_since_ack = at
         if self._first_after is None:
             self._first_after = at
-            self._edge = at - before if before is not None else 0.0
+            self._attempt_spacing_s = at - before if before is not None else 0.0
             if self._ack is None or self.usual.is_exceeded_by(at - self._ack):
-                self._from = at
+                self._gap_start = at
         elif before is not None and at - before > IDLE_S and self.usual.is_exceeded_by(at - before):
-            self._give_up(before)
-            self._first_after = self._from = at
-            self._edge = at - before
+            self._abandon_window(before)
+            self._first_after = self._gap_start = at
+            self._attempt_spacing_s = at - before
             self._intended = 0
         self._intended += 1
         if before is None or at > before:
             self._recent.append(at)
 
-    def _give_up(self, last_try: float) -> None:
+    def _abandon_window(self, last_try: float) -> None:
         """Record an outage whose end is unknown, because the load ended first."""
-        if self._from is not None and self.usual.is_exceeded_by(last_try - self._from):
-            self._windows.append(Gap(self._from, None, Bounds(0.0, self._edge), self._intended, counts=True))
+        if self._gap_start is not None and self.usual.is_exceeded_by(last_try - self._gap_start):
+            self._windows.append(
+                Gap(self._gap_start, None, Bounds(0.0, self._attempt_spacing_s), self._intended, counts=True)
+            )
 
     def _on_ack(self, at: float, begun: float, intended: float, node: str) -> Gap | None:
         self.history.add((at,))
         before = self._ack
         if before is not None and at <= before:
             self._bounds.waits.add([(at, at - begun)])
-            self._wait(at, intended)
+            self._record_wait(at, intended)
             return None
         self._ack = at
-        worth = before is None or at - before >= _KEPT_GAP_S
+        worth = before is None or at - before >= _MIN_GAP_S
         closed = self._close(at, begun, before, node) if worth else None
         if before is not None:
-            tried = self._first_try if worth and self._first_try is not None and begun > before else before
+            tried = (
+                self._first_attempt_since_ack
+                if worth and self._first_attempt_since_ack is not None and begun > before
+                else before
+            )
             self.usual.add(at, at - tried)
         self._bounds.waits.add([(at, at - begun)])
-        self._wait(at, intended)
-        self._from = at
-        self._first_after = self._first_try = None
-        self._edge = 0.0
+        self._record_wait(at, intended)
+        self._gap_start = at
+        self._first_after = self._first_attempt_since_ack = None
+        self._attempt_spacing_s = 0.0
         self._intended = 0
         return closed
 
     def _close(self, at: float, begun: float, before: float | None, node: str) -> Gap | None:
-        beginning = self._bounds.beginning(self._from, begun, before, self._first_after, self._edge)
+        beginning = self._bounds.beginning(self._gap_start, begun, before, self._first_after, self._attempt_spacing_s)
         begin = beginning.start
-        if at - begin < _KEPT_GAP_S:
+        if at - begin < _MIN_GAP_S:
             return None
         earlier = next((start for start in reversed(self._recent) if start < begun), None)
         bounds = self._bounds.bounds(beginning, at, begun, node, earlier)
         counts = bounds.proven and self.usual.is_exceeded_by(at - begin)
-        if not counts and at - begin > LEAST_WINDOW_S and (lost := self.evidence.leader_lost(begin, at)) is not None:
+        if not counts and at - begin > MIN_WINDOW_S and (lost := self.evidence.leader_lost(begin, at)) is not None:
             # However slow the cluster usually is, it accepts no write without a leader.
             bounds = self._bounds.bounds(
                 replace(beginning, latest=max(begin, lost), cold=False), at, begun, node, earlier
             )
             counts = bounds.proven
         gap = Gap(begin, at, bounds, self._intended, counts)
-        self.history.keep(gap)
+        self.history.add_gap(gap)
         if not counts:
             return None
         if self._windows and self._windows[-1].end is None and self._windows[-1].start >= begin:
@@ -281,7 +287,7 @@ class WriteStream:
         self._windows.append(gap)
         return gap
 
-    def _wait(self, at: float, intended: float) -> None:
+    def _record_wait(self, at: float, intended: float) -> None:
         """Add a successful write's wait to every window that ended after the write was due."""
         for gap in reversed(self._windows):
             if gap.end is None:
@@ -291,14 +297,14 @@ class WriteStream:
             gap.longest_wait = max(gap.longest_wait, at - intended)
 
     def _open_window(self, now: float) -> WriteWindow | None:
-        if self._from is None or self._first_after is None:
+        if self._gap_start is None or self._first_after is None:
             return None
         quiet = now - self._recent[-1]
         if (
-            not self.usual.is_exceeded_by(now - self._from)
+            not self.usual.is_exceeded_by(now - self._gap_start)
             or (quiet > IDLE_S and self.usual.is_exceeded_by(quiet))
             or self._pending_acks
-            or not (self._bounds.is_overdue(now - self._first_after) or self.evidence.trouble_since(self._from))
+            or not (self._bounds.is_overdue(now - self._first_after) or self.evidence.trouble_since(self._gap_start))
         ):
             return None
-        return WriteWindow(self._from, None, self._edge, self._intended)
+        return WriteWindow(self._gap_start, None, self._attempt_spacing_s, self._intended)

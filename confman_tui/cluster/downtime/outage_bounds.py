@@ -18,13 +18,13 @@ from dataclasses import dataclass
 from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
 from confman_tui.cluster.downtime.usual_wait import UsualWait
 
-CLIENT_S = 0.01
+EDGE_MARGIN_S = 0.01
 """How much more of an outage another client may see at each edge."""
-SLOW_WAITS = 2.0
+SLOW_WRITE_FACTOR = 2.0
 """A write was delayed by an outage if it took this many times the longest usual latency, and `SLOW_WRITE_S`."""
-SLOW_S = 0.1
+SLOW_WRITE_S = 0.1
 """Leaves room for the first write to a new leader, which may take 50 ms where later ones are faster."""
-FIRST_WRITES_S = 1.0
+SLOW_FIRST_WRITE_S = 1.0
 """Replaces `SLOW_WRITE_S` while the cluster's usual latency is not known yet."""
 
 
@@ -47,7 +47,7 @@ class Beginning:
     start: float
     latest: float
     """The latest time at which writes may have become impossible."""
-    lost: float | None = None
+    leader_last_seen: float | None = None
     cold: bool = False
     """Whether it begins with the first attempt after an idle time, which may have had to connect first."""
     from_poll: bool = False
@@ -63,48 +63,57 @@ class OutageBounds:
     def is_overdue(self, waited_s: float) -> bool:
         """Return whether a write that has waited this long proves an outage by itself."""
         usual_s = self.waits.longest_s
-        return waited_s > usual_s + max(SLOW_S if self.waits.known else FIRST_WRITES_S, SLOW_WAITS * usual_s)
+        return waited_s > usual_s + max(
+            SLOW_WRITE_S if self.waits.known else SLOW_FIRST_WRITE_S, SLOW_WRITE_FACTOR * usual_s
+        )
 
     def beginning(
-        self, begin: float | None, begun: float, before: float | None, first: float | None, edge: float
+        self,
+        assumed_start: float | None,
+        last_write_sent: float,
+        previous_ack: float | None,
+        first_attempt: float | None,
+        attempt_spacing_s: float,
     ) -> Beginning:
         """Find the beginning of a gap that has just ended.
 
         ``assumed_start`` is ``previous_ack``, the first attempt after an idle time, or None without attempts.
         ``attempt_spacing_s`` is the time between ``first_attempt`` and the attempt before it.
         """
-        if begin is None:
-            begin = before if before is not None else begun
-        if begun < begin:
+        if assumed_start is None:
+            assumed_start = previous_ack if previous_ack is not None else last_write_sent
+        if last_write_sent < assumed_start:
             # it was in flight all the time, so this counts as an attempt even if no other write was started
-            begin = max(begun, before) if before is not None else begun
-            return Beginning(begin, begin + self.waits.longest_s)
-        if before is None:
-            return Beginning(begin, begin)
-        if begin == before:
-            latest = begin if first is None else first
-            seen = self.evidence.last_leading(before, latest)
-            return Beginning(begin, latest + self.waits.longest_s, lost=seen)
+            assumed_start = max(last_write_sent, previous_ack) if previous_ack is not None else last_write_sent
+            return Beginning(assumed_start, assumed_start + self.waits.longest_s)
+        if previous_ack is None:
+            return Beginning(assumed_start, assumed_start)
+        if assumed_start == previous_ack:
+            latest = assumed_start if first_attempt is None else first_attempt
+            seen = self.evidence.last_leading(previous_ack, latest)
+            return Beginning(assumed_start, latest + self.waits.longest_s, leader_last_seen=seen)
         # there was no attempt for long: use the polls of the leader instead
-        seen = self.evidence.last_leading(max(before, begin - edge), begin)
+        seen = self.evidence.last_leading(max(previous_ack, assumed_start - attempt_spacing_s), assumed_start)
         if seen is not None:
-            return Beginning(seen, begin + self.waits.longest_s, from_poll=True)
-        return Beginning(begin, begin, cold=True)
+            return Beginning(seen, assumed_start + self.waits.longest_s, from_poll=True)
+        return Beginning(assumed_start, assumed_start, cold=True)
 
-    def bounds(self, beginning: Beginning, at: float, begun: float, node: str, attempt_before: float | None) -> Bounds:
+    def bounds(
+        self, beginning: Beginning, at: float, last_write_sent: float, node: str, attempt_before: float | None
+    ) -> Bounds:
         """Return the bounds of the gap that ``node`` ended by an acknowledgement at ``at``.
 
         If ``node`` is unknown (empty), ``attempt_before``, the last earlier attempt at any node, counts as failed at
         it.
         """
         latest = min(beginning.latest, at)
-        denied = self.evidence.last_denial(node, latest, at) if node else attempt_before
-        slow = max(SLOW_S, SLOW_WAITS * self.waits.longest_s)
-        possible = max(latest, denied or latest, at - slow if at - begun > slow else latest)
-        longest, shortest = at - (beginning.lost or beginning.start) + 2 * CLIENT_S, possible - latest
+        denied = self.evidence.last_unwritable_at(node, latest, at) if node else attempt_before
+        slow = max(SLOW_WRITE_S, SLOW_WRITE_FACTOR * self.waits.longest_s)
+        possible = max(latest, denied or latest, at - slow if at - last_write_sent > slow else latest)
+        longest, shortest = at - (beginning.leader_last_seen or beginning.start) + 2 * EDGE_MARGIN_S, possible - latest
         uncertainty = (longest - shortest) / 2
         # The very first write has nothing to be compared with.
-        overdue = not self.waits.known and self.waits.longest_s > 0 and self.is_overdue(at - begun)
-        comparable = self.waits.known and not (beginning.cold and longest < FIRST_WRITES_S)
-        proven = shortest > CLIENT_S and (comparable or denied is not None or overdue)
+        overdue = not self.waits.known and self.waits.longest_s > 0 and self.is_overdue(at - last_write_sent)
+        comparable = self.waits.known and not (beginning.cold and longest < SLOW_FIRST_WRITE_S)
+        proven = shortest > EDGE_MARGIN_S and (comparable or denied is not None or overdue)
         return Bounds((longest + shortest) / 2, uncertainty, beginning.from_poll, proven)

@@ -8,14 +8,14 @@ from __future__ import annotations
 from collections import deque
 from itertools import pairwise
 
-_KEPT = 512
-_APART_S = 0.002
+_MAX_EVENTS_PER_NODE = 512
+_MIN_FAILURE_SPACING_S = 0.002
 """Thins out failed writes, so that the stored ones cover a second even if thousands are refused."""
-_PROMPT_S = 0.1
+_MAX_RESPONSE_S = 0.1
 """A slower response does not show the state when the poll was sent: a paused node responds on resuming."""
 _POLLS_APART_S = 0.5
 """More than the default interval between two polls of a node."""
-_KEPT_FAILURES = 50_000
+_MAX_FAILURES = 50_000
 
 
 class ServiceEvidence:
@@ -26,35 +26,35 @@ class ServiceEvidence:
         self._report = self._reported.append
         self._failed: dict[str, deque[float]] = {}
         self._polled: dict[str, deque[tuple[float, bool]]] = {}
-        self._failures: deque[float] = deque(maxlen=_KEPT_FAILURES)
+        self._failures: deque[float] = deque(maxlen=_MAX_FAILURES)
 
     def failed(self, started: float, node: str) -> None:
         """Record that a write sent to this node at this time was not acknowledged."""
         self._report((started, node, False, False))
 
-    def polled(self, asked: float, answered: float, node: str, leads: bool) -> None:
+    def polled(self, sent: float, answered: float, node: str, leads: bool) -> None:
         """Record a poll's result; ``leads`` is false if there was no response."""
-        if not leads or answered - asked <= _PROMPT_S:
-            self._report((asked, node, True, leads))
+        if not leads or answered - sent <= _MAX_RESPONSE_S:
+            self._report((sent, node, True, leads))
 
-    def take_in(self) -> None:
+    def process_reports(self) -> None:
         """Sort the queued reports by node. Call before any query."""
         take = self._reported.popleft
         for _ in range(len(self._reported)):
             at, node, poll, leads = take()
             if poll:
-                self._polled.setdefault(node, deque(maxlen=_KEPT)).append((at, leads))
+                self._polled.setdefault(node, deque(maxlen=_MAX_EVENTS_PER_NODE)).append((at, leads))
             else:
                 self._failures.append(at)
-                starts = self._failed.setdefault(node, deque(maxlen=_KEPT))
-                if not starts or abs(at - starts[-1]) >= _APART_S:
+                starts = self._failed.setdefault(node, deque(maxlen=_MAX_EVENTS_PER_NODE))
+                if not starts or abs(at - starts[-1]) >= _MIN_FAILURE_SPACING_S:
                     starts.append(at)
 
     def failures_between(self, since: float, until: float) -> int:
         """Count the writes sent in [since, until) that were not acknowledged."""
         return sum(since <= at < until for at in self._failures)
 
-    def last_denial(self, node: str, since: float, until: float) -> float | None:
+    def last_unwritable_at(self, node: str, since: float, until: float) -> float | None:
         """Return the last time in [since, until] at which the node is known to have accepted no writes."""
         found = [at for at in self._failed.get(node, ()) if since <= at <= until]
         # Followers of etcd and Consul forward writes, so not leading means nothing while another node leads.
@@ -68,7 +68,7 @@ class ServiceEvidence:
         for polls in self._polled.values():
             led = max((at for at, leads in polls if leads and at <= until), default=until)
             after = [at for at, _ in polls if led < at <= until]
-            if len(after) > 1 and after[0] >= since - _POLLS_APART_S and until - after[0] > _PROMPT_S:
+            if len(after) > 1 and after[0] >= since - _POLLS_APART_S and until - after[0] > _MAX_RESPONSE_S:
                 found.append(after[0])
         return min(found, default=None)
 

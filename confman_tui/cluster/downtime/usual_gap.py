@@ -7,13 +7,13 @@ from collections.abc import Iterable
 from itertools import pairwise
 from statistics import median
 
-LEAST_WINDOW_S = 0.3
+MIN_WINDOW_S = 0.3
 """A gap is downtime if it exceeds both this and `USUAL_GAP_FACTOR` times the usual gap."""
-USUAL_GAPS = 3.0
+USUAL_GAP_FACTOR = 3.0
 
 _SPAN_S = 10.0
-_LEAST = 9
-_MOST = 255
+_MIN_GAPS = 9
+_MAX_GAPS = 255
 
 
 class UsualGap:
@@ -21,7 +21,7 @@ class UsualGap:
     that one long outage does not make the next one look usual."""
 
     def __init__(self) -> None:
-        self._gaps: deque[tuple[float, float]] = deque(maxlen=_MOST)
+        self._gaps: deque[tuple[float, float]] = deque(maxlen=_MAX_GAPS)
         """(end, length) of each gap."""
         self._median: float | None = None
         """None: must be computed again."""
@@ -32,12 +32,12 @@ class UsualGap:
 
     def add_between(self, times: Iterable[float]) -> None:
         """Add the gaps between these times, which must be increasing."""
-        for earlier, later in pairwise([*times][-_MOST - 1 :]):
+        for earlier, later in pairwise([*times][-_MAX_GAPS - 1 :]):
             self._gaps.append((later, later - earlier))
         self._forget(self._gaps[-1][0])
 
     def _forget(self, at: float) -> None:
-        while len(self._gaps) > _LEAST and self._gaps[0][0] < at - _SPAN_S:
+        while len(self._gaps) > _MIN_GAPS and self._gaps[0][0] < at - _SPAN_S:
             self._gaps.popleft()
         self._median = None
 
@@ -46,8 +46,8 @@ class UsualGap:
         """The length above which a gap is downtime."""
         if self._median is None:
             self._median = median(seconds for _, seconds in self._gaps) if self._gaps else 0.0
-        return max(LEAST_WINDOW_S, USUAL_GAPS * self._median)
+        return max(MIN_WINDOW_S, USUAL_GAP_FACTOR * self._median)
 
     def is_exceeded_by(self, seconds: float) -> bool:
         # Computing the median costs far more than this comparison, and nearly every gap is short.
-        return seconds > LEAST_WINDOW_S and seconds > self.threshold_s
+        return seconds > MIN_WINDOW_S and seconds > self.threshold_s

@@ -7,9 +7,9 @@ from collections import deque
 from collections.abc import Sequence
 from statistics import median
 
-_WAITS_KEPT, _SAMPLES_KEPT = 32, 15
+_MAX_WAITS, _MAX_SAMPLES = 32, 15
 _SAMPLE_EVERY_S = 0.1
-_LEAST_SAMPLES = 4
+_MIN_SAMPLES = 4
 _OUTLIER_S, _OUTLIER_TIMES = 0.5, 4.0
 """An outlier exceeds both (seconds, medians). Writes delayed by one outage must not hide the next."""
 
@@ -18,14 +18,14 @@ class UsualWait:
     """The latencies of the last acknowledged writes."""
 
     def __init__(self) -> None:
-        self._waits: deque[float] = deque(maxlen=_WAITS_KEPT)
-        self._samples: deque[float] = deque(maxlen=_SAMPLES_KEPT)
+        self._waits: deque[float] = deque(maxlen=_MAX_WAITS)
+        self._samples: deque[float] = deque(maxlen=_MAX_SAMPLES)
         """Spread over time, so that many writes that are released at once count once."""
         self._sampled_at = 0.0
 
     def add(self, acks: Sequence[tuple[float, float]]) -> None:
         """Add acknowledged writes as (time, latency), in order."""
-        self._waits.extend([wait for _, wait in acks[-_WAITS_KEPT:]])
+        self._waits.extend([wait for _, wait in acks[-_MAX_WAITS:]])
         while (index := bisect_left(acks, (self._sampled_at + _SAMPLE_EVERY_S,))) < len(acks):
             self._sampled_at, wait = acks[index]
             self._samples.append(wait)
@@ -33,7 +33,7 @@ class UsualWait:
     @property
     def known(self) -> bool:
         """Whether enough writes were seen to know the usual latency."""
-        return len(self._samples) >= _LEAST_SAMPLES
+        return len(self._samples) >= _MIN_SAMPLES
 
     @property
     def longest_s(self) -> float:

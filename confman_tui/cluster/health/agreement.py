@@ -8,7 +8,7 @@ from itertools import combinations
 
 from confman_tui.cluster.health.member_lists import ListComparison
 from confman_tui.cluster.health.model import Problem
-from confman_tui.cluster.health.reports import DOUBT_S, Reports
+from confman_tui.cluster.health.reports import DOUBT_S, EndpointReports
 from confman_tui.cluster.membership import Membership
 
 Conflict = tuple[Problem, str]
@@ -25,7 +25,7 @@ class Agreement:
         """By pair of member names: an applied index, and their different revisions at it."""
 
     def compare(
-        self, members: Sequence[Reports], membership: Membership, now: float
+        self, members: Sequence[EndpointReports], membership: Membership, now: float
     ) -> tuple[dict[str, Conflict], set[str]]:
         """Return the conflicts by member name, and the members whose difference may be only momentary."""
         suspects: set[str] = set()
@@ -78,7 +78,7 @@ class Agreement:
         return dict.fromkeys(odd, (Problem.DATA_DIVERGED, text))
 
 
-def _split(members: Sequence[Reports]) -> dict[str, Conflict]:
+def _split(members: Sequence[EndpointReports]) -> dict[str, Conflict]:
     halves: dict[str | None, list[str]] = {}
     for member in members:
         halves.setdefault(member.poll.leader if member.poll else None, []).append(member.name)

@@ -8,7 +8,7 @@ from typing import Final
 
 from confman_tui.clients.node_names import full_name
 from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Role, Severity
-from confman_tui.cluster.health.reports import Reports
+from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.cluster.membership import Member, Membership
 from confman_tui.cluster.states import Poll
 
@@ -18,21 +18,21 @@ FIRST_ROUND_S: Final = 2.0
 """How long it may take until a balancer has chosen each member once."""
 
 
-class BehindBalancers:
+class BalancedMembers:
     """Attributes each response to the member that gave it."""
 
     def __init__(self) -> None:
         self.endpoints: set[str] = set()
-        self._reports: dict[str, Reports] = {}
+        self._reports: dict[str, EndpointReports] = {}
         self._first_at: float | None = None
 
-    def take(self, response: Poll) -> None:
+    def add_response(self, response: Poll) -> None:
         """Record a `Poll.response`."""
         self.endpoints.add(response.node)
         self._first_at = self._first_at or response.sent
-        self._reports.setdefault(response.own_name or "", Reports()).take_poll(response)
+        self._reports.setdefault(response.own_name or "", EndpointReports()).take_poll(response)
 
-    def recent(self, membership: Membership, now: float) -> dict[Member, Reports]:
+    def recent(self, membership: Membership, now: float) -> dict[Member, EndpointReports]:
         """Return the reports of the members that have responded lately."""
         self._reports = {key: one for key, one in self._reports.items() if one.poll and now - one.poll.sent < RECENT_S}
         return {one: self._reports[one.raft_id] for one in membership.members if one.raft_id in self._reports}
@@ -53,7 +53,7 @@ class BehindBalancers:
             yield HealthFinding(Problem.BALANCER, Severity.INFO, text, advice, full_name(url))
 
 
-def with_response(member: MemberHealth, reports: Reports) -> MemberHealth:
+def with_response(member: MemberHealth, reports: EndpointReports) -> MemberHealth:
     """Return an unlisted member's health, completed by its own response through a balancer."""
     poll, vitals = reports.poll, reports.vitals
     assert poll is not None

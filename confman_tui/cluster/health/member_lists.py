@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import permutations
 
-from confman_tui.cluster.health.reports import DOUBT_S, Reports
+from confman_tui.cluster.health.reports import DOUBT_S, EndpointReports
 from confman_tui.cluster.membership import Membership
 from confman_tui.core.quorum import quorum_of
 
@@ -21,7 +21,7 @@ class ListComparison:
         self._left: set[str] = set()
         """The voters that were seen to leave while a quorum stayed."""
 
-    def compare(self, members: Sequence[Reports], membership: Membership, now: float) -> dict[str, str]:
+    def compare(self, members: Sequence[EndpointReports], membership: Membership, now: float) -> dict[str, str]:
         """Return the lasting contradiction in which each member takes part, by its name."""
         self._follow({member.raft_id for member in membership.voters if membership.reported})
         listing = [member for member in members if member.poll and member.poll.listed]
@@ -41,7 +41,7 @@ class ListComparison:
         self._left -= voters
         self._voters = voters
 
-    def _contradiction(self, one: Reports, other: Reports, now: float) -> str:
+    def _contradiction(self, one: EndpointReports, other: EndpointReports, now: float) -> str:
         """Describe how a member that serves contradicts another one; empty if the other may just be behind."""
         assert one.poll is not None
         assert other.poll is not None

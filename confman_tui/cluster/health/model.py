@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final
 
-SIGNS: Final = ("responds", "serves", "progresses", "connected", "agrees")
-"""The fields of `Evidence` that are true, false or unknown."""
+HEALTH_SIGNALS: Final = ("responds", "serves", "progresses", "connected", "agrees")
+"""The fields of `MemberEvidence` that are true, false or unknown."""
 
 
 class Health(StrEnum):
@@ -97,7 +97,7 @@ class HealthFinding:
 
 
 @dataclass(frozen=True, slots=True)
-class Evidence:
+class MemberEvidence:
     """What was observed of one member. None: unknown, which is neither up nor down."""
 
     responds: bool | None = None
@@ -116,7 +116,7 @@ class Evidence:
     """The names of the voters whose link to it is not reported yet."""
     conflict: tuple[Problem, str] | None = None
     """The kind and the text of the contradiction in which it takes part."""
-    unobservable: tuple[str, ...] = SIGNS
+    unobservable: tuple[str, ...] = HEALTH_SIGNALS
     """The `HEALTH_SIGNALS` that this member does not offer. Its role is used instead."""
 
 
@@ -147,13 +147,13 @@ class MemberHealth:
     alarms: tuple[str, ...] | None = None
     error: str = ""
     """Why it is down or not ready."""
-    evidence: Evidence = Evidence()
+    evidence: MemberEvidence = MemberEvidence()
 
     @property
     def works(self) -> bool | None:
         """Whether a quorum can rely on it, links aside; None while a sign that it offers is unknown."""
         evidence = self.evidence
-        signs = {sign: getattr(evidence, sign) for sign in SIGNS if sign != "connected"}
+        signs = {sign: getattr(evidence, sign) for sign in HEALTH_SIGNALS if sign != "connected"}
         if self.role in (Role.DOWN, Role.NOT_READY, Role.REMOVED) or False in signs.values():
             return False
         observed = all(holds or sign in evidence.unobservable for sign, holds in signs.items())
@@ -216,7 +216,7 @@ class ClusterHealth:
     def not_checked(self) -> tuple[str, ...]:
         """The unknown health signals, each with the voters concerned unless it applies to all."""
         voters = [member for member in self.members if member.endpoint and member.voter and member.works is not False]
-        unknown = {sign: [one.name for one in voters if getattr(one.evidence, sign) is None] for sign in SIGNS}
+        unknown = {sign: [one.name for one in voters if getattr(one.evidence, sign) is None] for sign in HEALTH_SIGNALS}
         signs = [
             f"{sign} ({', '.join(who)})" if len(who) < len(voters) else sign for sign, who in unknown.items() if who
         ]

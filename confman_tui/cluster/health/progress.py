@@ -6,17 +6,17 @@ from collections import deque
 from math import inf
 from typing import Final
 
-RATE_OVER_S: Final = 0.9
+MIN_RATE_PERIOD_S: Final = 0.9
 SAME_ROUND_S: Final = 0.015
 """Polls this close together count as simultaneous."""
-_READINGS: Final = 256
+_MAX_READINGS: Final = 256
 
 
 class CommitCounter:
     """The recent values of one member's commit index."""
 
     def __init__(self) -> None:
-        self._readings: deque[tuple[float, int]] = deque(maxlen=_READINGS)
+        self._readings: deque[tuple[float, int]] = deque(maxlen=_MAX_READINGS)
 
     def add(self, at: float, count: int) -> None:
         """Add a reading. A lower count means that the member has restarted."""
@@ -28,7 +28,7 @@ class CommitCounter:
         """Return the commits per second up to the latest reading."""
         for at, count in reversed(self._readings):
             latest_at, latest = self._readings[-1]
-            if latest_at - at >= RATE_OVER_S:
+            if latest_at - at >= MIN_RATE_PERIOD_S:
                 return (latest - count) / (latest_at - at)
         return None
 

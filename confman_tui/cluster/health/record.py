@@ -36,7 +36,7 @@ class HealthRecord:
         self.latest: ClusterHealth | None = None
         self._seen: dict[tuple[Problem, Severity, str], SeenFinding] = {}
 
-    def take(self, health: ClusterHealth) -> None:
+    def add(self, health: ClusterHealth) -> None:
         """Count the time since the previous assessment, and note new findings."""
         elapsed = max(0.0, health.at - self.latest.at) if self.latest is not None else 0.0
         current = {finding.key: SeenFinding(finding, health.at) for finding in health.findings}

@@ -20,7 +20,7 @@ STALLED_S: Final = 4.0
 
 
 @dataclass(slots=True)
-class Reports:
+class EndpointReports:
     """The latest data from one endpoint."""
 
     name: str = ""
@@ -136,6 +136,6 @@ class Reports:
             return None
         return peer_id in self.metrics.live_peers
 
-    def missed_s(self, peer_id: str, peer_failed_at: float) -> float:
+    def link_down_s(self, peer_id: str, peer_failed_at: float) -> float:
         """Return how long the metrics have shown no link to the peer while both nodes were up."""
         return self.metrics_at - max(self.failed_at, peer_failed_at, self.missing_since.get(peer_id, self.peers_since))

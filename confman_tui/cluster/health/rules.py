@@ -8,7 +8,7 @@ from confman_tui.clients.certificates import Expiry
 from confman_tui.clients.metrics.health import MIN_FSYNCS
 from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Severity
 from confman_tui.cluster.membership import Membership
-from confman_tui.settings.values import size_words
+from confman_tui.settings.values import format_size
 from confman_tui.systems.vitals import Alarm, HealthLimits, Limit
 
 EXPIRY_WARNING_S = 14 * 24 * 3600
@@ -34,7 +34,7 @@ def check_limits(member: MemberHealth, limits: HealthLimits) -> Iterator[HealthF
         yield HealthFinding(Problem.LAG, severity if member.voter else Severity.WARNING, text, limit.advice, name)
     if (limit := limits.quota_share) and (severity := _exceeded(member.quota_share, limit)):
         text = f"{name}'s database is at {member.quota_share:.0%} of its quota"
-        text += f" ({size_words(member.db_in_use_bytes)} of it in use)" if member.db_in_use_bytes else ""
+        text += f" ({format_size(member.db_in_use_bytes)} of it in use)" if member.db_in_use_bytes else ""
         yield HealthFinding(Problem.QUOTA, severity, text, limit.advice, name)
     limit = limits.fsync_p99_ms if member.fsyncs >= MIN_FSYNCS else None
     if limit and (severity := _exceeded(member.fsync_p99_ms, limit)):

@@ -15,24 +15,24 @@ from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.health import rules
 from confman_tui.cluster.health.agreement import Agreement
 from confman_tui.cluster.health.assessment import assess
-from confman_tui.cluster.health.behind_balancers import BehindBalancers, with_response
+from confman_tui.cluster.health.behind_balancers import BalancedMembers, with_response
 from confman_tui.cluster.health.model import (
-    SIGNS,
+    HEALTH_SIGNALS,
     ClusterHealth,
-    Evidence,
     HealthFinding,
+    MemberEvidence,
     MemberHealth,
     Problem,
     Role,
     Severity,
 )
 from confman_tui.cluster.health.progress import CommitCounter
-from confman_tui.cluster.health.reports import DOUBT_S, STALE_S, Reports
+from confman_tui.cluster.health.reports import DOUBT_S, STALE_S, EndpointReports
 from confman_tui.cluster.membership import Member
 from confman_tui.cluster.states import (
     FAILED_STATES,
-    NO_ANSWER_STATES,
-    STATE_WORDS,
+    NO_RESPONSE_STATES,
+    STATE_TEXT,
     ClusterView,
     NodeState,
     NodeView,
@@ -42,7 +42,7 @@ from confman_tui.systems.interface import line
 from confman_tui.systems.vitals import Alarm, HealthLimits
 
 _ROLES: Final = {
-    **dict.fromkeys(NO_ANSWER_STATES, Role.DOWN),
+    **dict.fromkeys(NO_RESPONSE_STATES, Role.DOWN),
     NodeState.UNKNOWN: Role.UNKNOWN,
     NodeState.LEADER: Role.LEADER,
     NodeState.FOLLOWER: Role.FOLLOWER,
@@ -71,9 +71,9 @@ class HealthTracker:
         self.expiries: Sequence[Expiry] = ()
         self._limits = limits
         self._checks, self._links = checks, links
-        self._reports: defaultdict[str, Reports] = defaultdict(Reports)
+        self._reports: defaultdict[str, EndpointReports] = defaultdict(EndpointReports)
         self._alarms: tuple[Alarm, ...] = ()
-        self._behind = BehindBalancers()
+        self._behind = BalancedMembers()
         self._lock = RLock()
 
     def take_poll(self, poll: Poll) -> bool:
@@ -83,7 +83,7 @@ class HealthTracker:
             alarms, served = set(reports.vitals.alarms or ()), reports.check.serves
             reports.take_poll(poll)
             if poll.response is not None:
-                self._behind.take(poll.response)
+                self._behind.add_response(poll.response)
             return alarms != set(reports.vitals.alarms or ()) or served != reports.check.serves
 
     def take_scrape(self, scrape: NodeScrape) -> None:
@@ -109,13 +109,13 @@ class HealthTracker:
     def assess(self, view: ClusterView) -> ClusterHealth:
         with self._lock:
             membership, has_leader = view.membership, view.leader is not None
-            up = [self._reports[node.node] for node in view.nodes if node.state not in NO_ANSWER_STATES]
+            up = [self._reports[node.node] for node in view.nodes if node.state not in NO_RESPONSE_STATES]
             up += self._behind.recent(membership, view.at).values()
             if up:  # losing sight of the cluster does not clear its alarms
                 self._alarms = tuple({alarm for reports in up for alarm in reports.vitals.alarms or ()})
-            ahead = max(up, key=lambda reports: reports.vitals.commit_index or 0, default=Reports())
+            ahead = max(up, key=lambda reports: reports.vitals.commit_index or 0, default=EndpointReports())
             commits = (self._reports[view.leader or ""] if view.leader in view.ready else ahead).commits
-            served, awaited = self._service(view)
+            served, awaited = self._served_or_pending(view)
             members = self._members(view, up, commits, served or awaited)
             hints = {url: reports.metrics_hint for url, reports in self._reports.items() if reports.metrics_hint}
             ready = [self._reports[url] for url in view.ready]
@@ -146,7 +146,7 @@ class HealthTracker:
             data_comparison=self.data_comparison,
         )
 
-    def _service(self, view: ClusterView) -> tuple[bool, bool]:
+    def _served_or_pending(self, view: ClusterView) -> tuple[bool, bool]:
         """Return (a request succeeded since the view changed, the first check is pending) if a node is unreachable."""
         if not any(node.state in FAILED_STATES for node in view.nodes):
             return False, False
@@ -158,7 +158,7 @@ class HealthTracker:
         return served, recent and not served and any(one.check.at < view.changed_at for one in asked)
 
     def _members(
-        self, view: ClusterView, up: Sequence[Reports], commits: CommitCounter, may_serve: bool
+        self, view: ClusterView, up: Sequence[EndpointReports], commits: CommitCounter, may_serve: bool
     ) -> list[MemberHealth]:
         for url, name in short_names([node.node for node in view.nodes]).items():
             member, reports = view.membership.member(url), self._reports[url]
@@ -173,7 +173,7 @@ class HealthTracker:
                 replace(node, state=NodeState.FOLLOWER) if follows_unreachable else node, view, commits
             )
             conflict = conflicts.get(listed.name)
-            follows = node.state not in NO_ANSWER_STATES and listed.role is not Role.NOT_READY
+            follows = node.state not in NO_RESPONSE_STATES and listed.role is not Role.NOT_READY
             agrees = False if conflict else (follows and listed.name not in suspects) or None
             members.append(replace(listed, evidence=replace(listed.evidence, agrees=agrees, conflict=conflict)))
         members += [self._unlisted(member, view, up, members) for member in view.membership.unlisted]
@@ -186,9 +186,9 @@ class HealthTracker:
         role, error, responds = self._state(node, view)
         voter, member_id = (member.voter, member.id) if member is not None else (False, "")
         vitals, applied = reports.vitals, reports.vitals.applied_index
-        has_status = node.state not in NO_ANSWER_STATES
+        has_status = node.state not in NO_RESPONSE_STATES
         offered = {"serves": self._checks and role is not Role.LEARNER, "progresses": applied is not None}
-        evidence = Evidence(
+        evidence = MemberEvidence(
             responds,
             reports.serves(view.at, view.leader_since or -inf) if responds else None,
             reports.progresses(commits) if has_status else None,
@@ -231,21 +231,23 @@ class HealthTracker:
         )
 
     def _unlisted(
-        self, member: Member, view: ClusterView, up: Sequence[Reports], listed: Sequence[MemberHealth]
+        self, member: Member, view: ClusterView, up: Sequence[EndpointReports], listed: Sequence[MemberHealth]
     ) -> MemberHealth:
         """Assess an unlisted member. A missing link shows it is down; an open one proves nothing (frozen process)."""
         behind = self._behind.recent(view.membership, view.at)
         contacts = [
             reports.live_peers
             for reports in up
-            if view.at - reports.live_peers_at < STALE_S and self._knows_author(reports, behind)
+            if view.at - reports.live_peers_at < STALE_S and self._is_attributable(reports, behind)
         ]
-        role, error, evidence = Role.UNKNOWN, "", Evidence()
+        role, error, evidence = Role.UNKNOWN, "", MemberEvidence()
         if member.label == view.leader:
             role = Role.LEADER
             if self._checks:
                 served = any(one.evidence.serves for one in listed) or None
-                evidence = Evidence(serves=served, unobservable=tuple(sign for sign in SIGNS if sign != "serves"))
+                evidence = MemberEvidence(
+                    serves=served, unobservable=tuple(sign for sign in HEALTH_SIGNALS if sign != "serves")
+                )
         elif contacts and not any(member.id in peers for peers in contacts):
             role, error = Role.DOWN, "no contact with its peers"
         elif not member.voter:
@@ -254,7 +256,7 @@ class HealthTracker:
         known = MemberHealth(name, None, role, member.voter, member.id, alarms=alarms, error=error, evidence=evidence)
         return with_response(known, behind[member]) if member in behind else known
 
-    def _knows_author(self, reports: Reports, behind: Iterable[Member]) -> bool:
+    def _is_attributable(self, reports: EndpointReports, behind: Iterable[Member]) -> bool:
         """Return whether the member behind these metrics is known. It omits itself from its list of peers."""
         if (
             reports.poll is None
@@ -269,9 +271,11 @@ class HealthTracker:
     ) -> MemberHealth:
         links, awaited = {}, []
         for peer in (voter for voter in voters if voter is not member):
-            ends = [(one, self._reports.get(one.endpoint or "", Reports(scraped=True))) for one in (member, peer)]
+            ends = [
+                (one, self._reports.get(one.endpoint or "", EndpointReports(scraped=True))) for one in (member, peer)
+            ]
             said = [
-                (own.reaches(other.id, now, others.failed_at), own.missed_s(other.id, others.failed_at))
+                (own.reaches(other.id, now, others.failed_at), own.link_down_s(other.id, others.failed_at))
                 for (_, own), (other, others) in (ends, ends[::-1])
                 if other.id and other.id != other.endpoint  # without a member list, the IDs are not known
             ]
@@ -300,4 +304,4 @@ def _name(member: Member, view: ClusterView) -> str:
 def _error(node: NodeView) -> str:
     if node.state is NodeState.NOT_READY:
         return line(node.detail) or ("it has no vote" if node.names_leader else "it knows no leader")
-    return line(node.detail or STATE_WORDS[node.state], 200)
+    return line(node.detail or STATE_TEXT[node.state], 200)

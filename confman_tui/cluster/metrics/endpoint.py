@@ -12,7 +12,7 @@ from prometheus_client.registry import Collector
 
 from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.health.model import ClusterHealth, Health, MemberHealth, Role
-from confman_tui.cluster.watched import Watched
+from confman_tui.cluster.watched import WatchSummary
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.values import host_port
@@ -52,8 +52,8 @@ def _health_metrics(health: ClusterHealth) -> Iterator[Metric]:
 
 
 class _WatchCollector(Collector):
-    def __init__(self, watched: Watched, asked: Callable[[], int], clock: Clock) -> None:
-        self._watched, self._asked, self._clock = watched, asked, clock
+    def __init__(self, watched: WatchSummary, request_count: Callable[[], int], clock: Clock) -> None:
+        self._watched, self._request_count, self._clock = watched, request_count, clock
         self._lock = Lock()
         self._causes: dict[float, ElectionCause] = {}
         self._without_leader_s = 0.0
@@ -62,7 +62,7 @@ class _WatchCollector(Collector):
         watched, view = self._watched, self._watched.view
         up = GaugeMetricFamily(f"{_PREFIX}_node_up", "Whether the node responds", labels=["node"])
         leads = GaugeMetricFamily(f"{_PREFIX}_node_leads", "Whether the node is the leader", labels=["node"])
-        for node, answers in watched.answers().items():
+        for node, answers in watched.responding_by_node().items():
             up.add_metric([node], answers)
             leads.add_metric([node], view is not None and view.leader == node)
         yield up
@@ -77,24 +77,28 @@ class _WatchCollector(Collector):
         """Yield counters that never decrease, even on later evidence: Prometheus would take that for a restart."""
         with self._lock:
             self._causes = self._watched.causes | self._causes
-            self._without_leader_s = max(self._without_leader_s, self._watched.without_leader_s(self._clock()))
+            self._without_leader_s = max(self._without_leader_s, self._watched.total_leaderless_s(self._clock()))
             counts, without = Counter(self._causes.values()), self._without_leader_s
         elections = CounterMetricFamily(f"{_PREFIX}_elections", "Elections since the watch began", labels=["cause"])
         for cause in ElectionCause:
             elections.add_metric([cause.value], counts[cause])
         yield elections
         yield CounterMetricFamily(f"{_PREFIX}_without_leader_seconds", "Time without a leader", without)
-        yield CounterMetricFamily(f"{_PREFIX}_requests", "Requests that the watch sent to the nodes", self._asked())
+        yield CounterMetricFamily(
+            f"{_PREFIX}_requests", "Requests that the watch sent to the nodes", self._request_count()
+        )
 
 
 class MetricsEndpoint:
     """The HTTP server for ``/metrics``, running from its creation until `close`."""
 
-    def __init__(self, address: tuple[str, int], watched: Watched, asked: Callable[[], int], clock: Clock) -> None:
+    def __init__(
+        self, address: tuple[str, int], watched: WatchSummary, request_count: Callable[[], int], clock: Clock
+    ) -> None:
         """Listen at ``address`` (port 0 picks a free port); raises UsageError if that fails."""
         host, port = address
         registry = CollectorRegistry()
-        registry.register(_WatchCollector(watched, asked, clock))
+        registry.register(_WatchCollector(watched, request_count, clock))
         try:
             self._server, self._thread = start_http_server(port, "0.0.0.0" if host == "*" else host, registry)
         except OSError as error:

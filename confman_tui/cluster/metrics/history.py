@@ -12,7 +12,7 @@ from typing import Final
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape, sum_of
 
-KEPT: Final = 1200
+MAX_SPANS_PER_NODE: Final = 1200
 """20 minutes while polling fast, an hour and a half otherwise."""
 SLOW_MS: Final = 250.0
 """For a heartbeat round or WAL fsync: a quarter of Confman's shortest default election timeout."""
@@ -35,7 +35,7 @@ class MetricsHistory:
     """The latest spans of each node."""
 
     def __init__(self) -> None:
-        self._spans: defaultdict[str, deque[NodeActivity]] = defaultdict(partial(deque, maxlen=KEPT))
+        self._spans: defaultdict[str, deque[NodeActivity]] = defaultdict(partial(deque, maxlen=MAX_SPANS_PER_NODE))
 
         self._latest: dict[str, NodeScrape] = {}
 
@@ -46,7 +46,7 @@ class MetricsHistory:
         return kept
 
     @property
-    def any(self) -> bool:
+    def has_activity(self) -> bool:
         return bool(self._spans)
 
     def latest(self, node: str) -> NodeScrape | None:
@@ -65,7 +65,7 @@ class MetricsHistory:
 
     def spans(self, node: str, since: float, until: float) -> list[NodeActivity]:
         """Return the node's spans that overlap the period, the latest first."""
-        return [span for span in self._after(node, since) if span.since < until]
+        return [span for span in self._spans_ending_after(node, since) if span.since < until]
 
     def activity(self, node: str, since: float, until: float) -> NodeActivity | None:
         """Sum the whole spans (1 to 5 s each) that overlap the period; None if there are none."""
@@ -73,9 +73,11 @@ class MetricsHistory:
 
     def activity_in_run(self, node: str, began: float, ended: float = inf) -> NodeActivity | None:
         """Sum the spans whose middle lies in the run (its first and last scrapes come late); None without any."""
-        return sum_of(span for span in self._after(node, began) if began <= (span.since + span.until) / 2 < ended)
+        return sum_of(
+            span for span in self._spans_ending_after(node, began) if began <= (span.since + span.until) / 2 < ended
+        )
 
-    def _after(self, node: str, since: float) -> Iterable[NodeActivity]:
+    def _spans_ending_after(self, node: str, since: float) -> Iterable[NodeActivity]:
         return takewhile(lambda span: span.until > since, reversed(self._spans.get(node, ())))
 
     def strain(self, node: str, since: float, until: float, slow_ms: float = SLOW_MS) -> Strain | None:

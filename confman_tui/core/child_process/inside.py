@@ -32,7 +32,7 @@ def end_with_program() -> list[str]:
     return sys.argv[2:]
 
 
-def keep_output_for_messages() -> int:
+def reserve_stdout_for_messages() -> int:
     """Return a descriptor for the original stdout, and redirect whatever libraries print to stderr."""
     sink = os.dup(STDOUT)
     os.dup2(STDERR, STDOUT)

@@ -21,19 +21,19 @@ if TYPE_CHECKING:
 
 _T = TypeVar("_T")
 
-CHUNK = 1 << 18
+READ_BYTES = 1 << 18
 
 log = logging.getLogger(__name__)
 _encoder = msgspec.json.Encoder()
 
 
-def line_of(message: object) -> bytes:
+def encode_message(message: object) -> bytes:
     return _encoder.encode(message) + b"\n"
 
 
 def send(sink: int, message: object) -> None:
     """Write a message to a descriptor; waits while its pipe is full. Raises OSError."""
-    line = line_of(message)
+    line = encode_message(message)
     while line:
         line = line[os.write(sink, line) :]
 
@@ -59,12 +59,12 @@ def receive(source: int, kind: type[_T], within_s: float | None = None) -> _T:
 
 def incoming(source: int, kind: Any) -> Iterator[Any]:
     """Yield the messages from a descriptor until its end. Raises OSError."""
-    cutter = MessageCutter(kind)
-    while data := os.read(source, CHUNK):
-        yield from cutter.feed(data)
+    decoder = MessageDecoder(kind)
+    while data := os.read(source, READ_BYTES):
+        yield from decoder.feed(data)
 
 
-class MessageCutter:
+class MessageDecoder:
     """Splits the bytes from a pipe into messages."""
 
     def __init__(self, kind: Any) -> None:
@@ -104,7 +104,7 @@ class MessagePipe:
         self._loop = loop
         self._source = source
         self._sink = sink
-        self._cutter = MessageCutter(kind)
+        self._decoder = MessageDecoder(kind)
         self._on_message = on_message
         self._on_end = on_end
         self._unsent = bytearray()
@@ -119,7 +119,7 @@ class MessagePipe:
         if self._sink is None:
             return
         for message in messages:
-            self._unsent += line_of(message)
+            self._unsent += encode_message(message)
         try:
             while self._unsent:
                 del self._unsent[: os.write(self._sink, self._unsent)]
@@ -147,7 +147,7 @@ class MessagePipe:
 
     def _read(self) -> None:
         try:
-            data = os.read(self._source, CHUNK)
+            data = os.read(self._source, READ_BYTES)
         except BlockingIOError:
             return
         except OSError:
@@ -156,7 +156,7 @@ class MessagePipe:
             self.close()
             self._on_end()
             return
-        for message in self._cutter.feed(data):
+        for message in self._decoder.feed(data):
             if self._closed:
                 return
             try:

@@ -27,14 +27,14 @@ from typing import IO, cast
 
 import confman_tui
 from confman_tui.core.child_process import pipes
-from confman_tui.core.lacking import Lack
+from confman_tui.core.lacking import LocalLimit
 from confman_tui.core.secret_variables import SECRET_VARIABLES
 
-LEFT_OUT = ("CONFMAN", "LOCUST_")
+EXCLUDED_ENV_PREFIXES = ("CONFMAN", "LOCUST_")
 """Ours include the API key, and Locust's would change a worker's behaviour."""
-KILLED_WITHIN_S = 5.0
+KILL_TIMEOUT_S = 5.0
 """Only a hanging system takes longer to end a killed process."""
-_ABOUT_TO_END_S = 0.2
+_EXIT_CODE_WAIT_S = 0.2
 """A child's pipes close a moment before its exit code is available."""
 
 
@@ -50,10 +50,10 @@ class ChildProcess(subprocess.Popen[bytes]):
         assert self.stdin is not None
         pipes.send(self.stdin.fileno(), message)
 
-    def how_it_ended(self) -> str:
+    def exit_text(self) -> str:
         """Describe how the process ended: by which signal, or with which exit code."""
         with contextlib.suppress(subprocess.TimeoutExpired):
-            self.wait(_ABOUT_TO_END_S)
+            self.wait(_EXIT_CODE_WAIT_S)
         code = self.returncode
         if code is None:
             return "it does not answer"
@@ -75,7 +75,7 @@ class ChildProcess(subprocess.Popen[bytes]):
             self.wait(within_s)
         self.kill()
         with contextlib.suppress(subprocess.TimeoutExpired):
-            self.wait(KILLED_WITHIN_S)
+            self.wait(KILL_TIMEOUT_S)
         _close(self.stdout)
 
 
@@ -116,18 +116,22 @@ def start(
         return _starting_thread().start(make)
     except BlockingIOError as error:
         # the system's "Resource temporarily unavailable" names no resource
-        raise BlockingIOError(error.errno, Lack.THREADS.value) from None
+        raise BlockingIOError(error.errno, LocalLimit.THREADS.value) from None
 
 
 def environment() -> dict[str, str]:
     """Return a child's environment: no `EXCLUDED_ENV_PREFIXES` or credentials, and this package on the path."""
-    kept = {name: os.environ[name] for name in os.environ.keys() - SECRET_VARIABLES if not name.startswith(LEFT_OUT)}
+    variables = {
+        name: os.environ[name]
+        for name in os.environ.keys() - SECRET_VARIABLES
+        if not name.startswith(EXCLUDED_ENV_PREFIXES)
+    }
     root = Path(confman_tui.__file__).resolve().parent.parent
     # An installed package is found anyway, and its folder must not come before the standard library.
     if root.name not in ("site-packages", "dist-packages"):
-        given = [path for path in kept.get("PYTHONPATH", "").split(os.pathsep) if path]
-        kept["PYTHONPATH"] = os.pathsep.join([str(root), *given])
-    return kept
+        given = [path for path in variables.get("PYTHONPATH", "").split(os.pathsep) if path]
+        variables["PYTHONPATH"] = os.pathsep.join([str(root), *given])
+    return variables
 
 
 class _StartingThread:

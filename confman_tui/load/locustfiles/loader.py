@@ -18,12 +18,12 @@ from locust.util.load_locustfile import load_locustfile
 
 from confman_tui.core.errors import UsageError
 from confman_tui.load import locust_hacks
-from confman_tui.load.locustfiles.protocol import Load
+from confman_tui.load.locustfiles.protocol import LoadLocustfile
 
-_LIBRARIES = (os.path.dirname(os.__file__), os.path.dirname(__file__), "<frozen")  # noqa: PTH120
+_LIBRARY_PATH_PREFIXES = (os.path.dirname(os.__file__), os.path.dirname(__file__), "<frozen")  # noqa: PTH120
 
 
-def load(job: Load) -> Any:
+def load(job: LoadLocustfile) -> Any:
     """Set the ``BENCH_`` variables, import the file, and return its Locust environment. Raises UsageError."""
     plan, path = job.plan, job.plan.workload.locustfile
     os.environ.update(
@@ -39,7 +39,7 @@ def load(job: Load) -> Any:
     try:
         classes, shapes = load_locustfile(path)
     except BaseException as error:
-        raise UsageError(_describe(error, path)) from None
+        raise UsageError(_format_import_error(error, path)) from None
     if shapes:
         raise UsageError(f"{path}: load shapes are not supported ({type(shapes[0]).__name__}); use --users 1,10,50")
     if custom := locust_hacks.custom_arguments(locust.events):
@@ -50,11 +50,11 @@ def load(job: Load) -> Any:
         user_classes=list(dict.fromkeys(classes.values())),
         events=locust.events,
         locustfile=Path(path).name,
-        parsed_options=_options(job),
+        parsed_options=_parsed_options(job),
     )
 
 
-def _options(job: Load) -> argparse.Namespace:
+def _parsed_options(job: LoadLocustfile) -> argparse.Namespace:
     plan, parser = job.plan, argument_parser.get_empty_argument_parser(default_config_files=[])
     argument_parser.setup_parser_arguments(parser)  # type: ignore[no-untyped-call]
     options: argparse.Namespace = parser.parse_args(args=["-f", plan.workload.locustfile, "--headless"])
@@ -65,10 +65,12 @@ def _options(job: Load) -> argparse.Namespace:
 
 def is_library(filename: str) -> bool:
     """Return whether code belongs to Python, to an installed package or to this worker, and not to the user."""
-    return filename.startswith(_LIBRARIES) or not {"site-packages", "dist-packages"}.isdisjoint(Path(filename).parts)
+    return filename.startswith(_LIBRARY_PATH_PREFIXES) or not {"site-packages", "dist-packages"}.isdisjoint(
+        Path(filename).parts
+    )
 
 
-def _describe(error: BaseException, path: str) -> str:
+def _format_import_error(error: BaseException, path: str) -> str:
     """Return ``file:line: error`` for the innermost line of the user's own code."""
     places = [(frame.filename, frame.lineno) for frame in traceback.extract_tb(error.__traceback__)]
     text = str(error)
@@ -80,7 +82,9 @@ def _describe(error: BaseException, path: str) -> str:
 
 def digest(path: str) -> str:
     """Return a SHA-256 prefix over the locustfile and the modules that it has imported from its folder."""
-    modules = (getattr(module, "__file__", None) for module in list(sys.modules.values()) if _is_foreign(module))
+    modules = (
+        getattr(module, "__file__", None) for module in list(sys.modules.values()) if _is_outside_confman_tui(module)
+    )
     beside = {
         file for file in modules if file and Path(file).is_relative_to(Path(path).parent) and not is_library(file)
     }
@@ -90,5 +94,5 @@ def digest(path: str) -> str:
     return whole.hexdigest()[:12]
 
 
-def _is_foreign(module: object) -> bool:
+def _is_outside_confman_tui(module: object) -> bool:
     return not getattr(module, "__name__", "").startswith("confman_tui")

@@ -15,22 +15,22 @@ from locust.stats import RequestStats
 
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import now
-from confman_tui.load.causes import RequestFailure, of_error
+from confman_tui.load.causes import RequestFailure, failure_from_error
 from confman_tui.load.locustfiles.loader import is_library
 from confman_tui.load.recorder import Recorder
 from confman_tui.load.run_model import Cause, RunPlan, TaskError
 from confman_tui.load.schedule import Schedule
-from confman_tui.load.second import LONGEST_TEXT, OperationCounts, SecondCounts
+from confman_tui.load.second import MAX_TEXT_LENGTH, OperationCounts, SecondCounts
 from confman_tui.load.stalls import StallMeter
-from confman_tui.load.workers.messages import plain
+from confman_tui.load.workers.messages import sanitize_text
 
 MAX_NAMES, MAX_ERROR_TEXTS, MAX_TRACEBACKS, MAX_FRAMES = 50, 40, 10, 10
 OTHER = "(other)"
 """Replaces the names and texts beyond those limits."""
-ELSEWHERE = "elsewhere"
+UNKNOWN_NODE = "elsewhere"
 """The node of a request that went to none of the cluster's addresses."""
 _READ_METHODS = frozenset(("GET", "HEAD", "OPTIONS", "LIST", "READ"))
-_TROUBLE = frozenset((Cause.REFUSED, Cause.RESET, Cause.TIMEOUT))
+_OUTAGE_CAUSES = frozenset((Cause.REFUSED, Cause.RESET, Cause.TIMEOUT))
 
 
 class Meter:
@@ -50,29 +50,29 @@ class Meter:
         self.trouble = ""
         """A failure that suggests an outage, until the worker has reported it."""
         self.errors: dict[tuple[str, ...], TaskError] = {}
-        self.unsent: Any = RequestStats(use_response_times_cache=False)
-        self._logs = [(one.log_request, one.log_error) for one in (stats, self.unsent)]
+        self.unreported_stats: Any = RequestStats(use_response_times_cache=False)
+        self._stats_loggers = [(one.log_request, one.log_error) for one in (stats, self.unreported_stats)]
         stats.log_request = stats.log_error = lambda *_: None
-        self._secret = plan.api_key
+        self._api_key = plan.api_key
         self._rows: dict[tuple[str, str], tuple[str, str, str, str]] = {}
-        self._texts: set[str] = set()
-        self._named: dict[str, OperationCounts] = {}
+        self._error_texts: set[str] = set()
+        self._counts_by_label: dict[str, OperationCounts] = {}
         self._last_error: BaseException | None = None
 
     def set_nodes(self, nodes: tuple[str, ...]) -> None:
         self.nodes = dict(short_names(nodes))
 
-    def shown(self, text: object, longest: int = 200) -> str:
+    def sanitize(self, text: object, longest: int = 200) -> str:
         """Return the file's text as one safe line, without the API key."""
-        return plain(str(text).replace(self._secret, "(hidden)") if self._secret else str(text), longest)
+        return sanitize_text(str(text).replace(self._api_key, "(hidden)") if self._api_key else str(text), longest)
 
-    def timed(self, request: Callable[..., Any], number: int) -> Callable[..., Any]:
+    def track_in_flight(self, request: Callable[..., Any], number: int) -> Callable[..., Any]:
         """Wrap an HTTP client's ``request`` to notice hanging requests: Locust has no event for a request's start."""
 
         @wraps(request)
         def timed_request(*arguments: Any, **keywords: Any) -> Any:
             self.in_flight[number] = at = now()
-            self.stalls.sent(number, at)
+            self.stalls.on_request_sent(number, at)
             try:
                 return request(*arguments, **keywords)
             finally:
@@ -90,12 +90,12 @@ class Meter:
         number, user = self.users.get(getcurrent(), (None, None))
         url = more.get("url") or f"{getattr(user, 'host', '')}/"
         node = "/".join(str(url).split("/", 3)[:3])
-        node = node if node in self.nodes else ELSEWHERE
+        node = node if node in self.nodes else UNKNOWN_NODE
         took_ms = max(0.0, response_time or 0.0)
-        counts = self._named.get(label) or self._named.setdefault(label, OperationCounts())
-        failure = self._failure(exception, more.get("response"), node) if exception else None
+        counts = self._counts_by_label.get(label) or self._counts_by_label.setdefault(label, OperationCounts())
+        failure = self._classify_failure(exception, more.get("response"), node) if exception else None
         self.recorder.on_request(kind, took_ms, failure, node=node)
-        for log_request, log_error in self._logs:
+        for log_request, log_error in self._stats_loggers:
             log_request(method, name, response_time, response_length or 0)
             if failure is not None:
                 log_error(method, name, failure.text)
@@ -106,42 +106,42 @@ class Meter:
             counts.failed += 1
         if number is not None:
             at = now()
-            self.stalls.sent(number, at - took_ms / 1000)
+            self.stalls.on_request_sent(number, at - took_ms / 1000)
             if failure is None:
-                self.stalls.succeeded(number, at, node)
+                self.stalls.on_success(number, at, node)
             else:
-                self.stalls.failed(number)
-                self.stalls.thinks(number, at)
+                self.stalls.on_failure(number)
+                self.stalls.begin_think_time(number, at)
 
     def _new_row(self, request_type: Any, name: Any) -> tuple[str, str, str, str]:
         """Return the statistics row of a new request name: method, name, both as one label, and "GET" or "PUT"."""
         kind = "GET" if str(request_type).upper() in _READ_METHODS else "PUT"
         if len(self._rows) >= MAX_NAMES:
             return "", OTHER, OTHER, kind
-        method, shown = self.shown(request_type, 20).replace(" ", "_"), self.shown(name, 100)
+        method, shown = self.sanitize(request_type, 20).replace(" ", "_"), self.sanitize(name, 100)
         row = self._rows[request_type, name] = (method, shown, f"{method} {shown}", kind)
         return row
 
-    def _failure(self, error: Any, response: Any, node: str) -> RequestFailure:
+    def _classify_failure(self, error: Any, response: Any, node: str) -> RequestFailure:
         status = getattr(response, "status_code", 0)
         # the file may have replaced a connection error with a message of its own
         cause = error if status else getattr(response, "error", None) or error
-        while isinstance(cause, BaseException) and of_error(cause).cause is Cause.OTHER:
+        while isinstance(cause, BaseException) and failure_from_error(cause).cause is Cause.OTHER:
             cause = getattr(cause, "original", None) or cause.__cause__ or cause.__context__
         if isinstance(status, int) and status >= 300:
-            message = f": {self.shown(error)}" if isinstance(error, CatchResponseError) else ""
+            message = f": {self.sanitize(error)}" if isinstance(error, CatchResponseError) else ""
             host = self.nodes.get(node, "another host")
-            failure = RequestFailure(Cause.ERROR_STATUS, f"{status} from {host}{message}"[:LONGEST_TEXT])
+            failure = RequestFailure(Cause.ERROR_STATUS, f"{status} from {host}{message}"[:MAX_TEXT_LENGTH])
         elif isinstance(cause, BaseException):
-            failure = of_error(cause)
+            failure = failure_from_error(cause)
         else:
             text = error if isinstance(error, CatchResponseError | str) else f"{type(error).__name__}: {error}"
-            failure = RequestFailure(Cause.OTHER, self.shown(re.sub("0x[0-9a-f]{6,}", "0x…", str(text))))
-        if failure.text not in self._texts and len(self._texts) >= MAX_ERROR_TEXTS:
+            failure = RequestFailure(Cause.OTHER, self.sanitize(re.sub("0x[0-9a-f]{6,}", "0x…", str(text))))
+        if failure.text not in self._error_texts and len(self._error_texts) >= MAX_ERROR_TEXTS:
             failure = RequestFailure(failure.cause, OTHER)
         else:
-            self._texts.add(failure.text)
-        if failure.cause in _TROUBLE or status in (503, 504):
+            self._error_texts.add(failure.text)
+        if failure.cause in _OUTAGE_CAUSES or status in (503, 504):
             self.trouble = f"a request failed: {failure}"
         return failure
 
@@ -158,14 +158,14 @@ class Meter:
             frames = traceback.extract_tb(exception.__traceback__)
             first = next((place for place, frame in enumerate(frames) if not is_library(frame.filename)), 0)
             shown = frames[first:] if len(frames) - first <= MAX_FRAMES else [frames[first], *frames[1 - MAX_FRAMES :]]
-            lines = (self.shown(f"{one.filename}:{one.lineno} in {one.name}: {one.line}", 300) for one in shown)
-            self.errors[key] = TaskError(0, self.shown(f"{kind}: {exception}"), tuple(lines))
+            lines = (self.sanitize(f"{one.filename}:{one.lineno} in {one.name}: {one.line}", 300) for one in shown)
+            self.errors[key] = TaskError(0, self.sanitize(f"{kind}: {exception}"), tuple(lines))
         self.errors[key] = replace(self.errors[key], count=self.errors[key].count + 1)
 
-    def cut(self, at: float, users: int, lag_s: float) -> tuple[SecondCounts, dict[str, Any]]:
+    def close_second(self, at: float, users: int, lag_s: float) -> tuple[SecondCounts, dict[str, Any]]:
         """Close the present second; returns its counts, and Locust's statistics in the form of a worker's report."""
-        second, stats = self.recorder.cut(at, self, users=users, hub_lag_s=lag_s), self.unsent
-        second.named, self._named = self._named, {}
+        second, stats = self.recorder.close_second(at, self, users=users, hub_lag_s=lag_s), self.unreported_stats
+        second.named, self._counts_by_label = self._counts_by_label, {}
         report = {
             "stats": stats.serialize_stats(),
             "stats_total": stats.total.get_stripped_report(),

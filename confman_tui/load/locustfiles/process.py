@@ -18,16 +18,16 @@ from confman_tui.core.child_process.start import start
 from confman_tui.core.errors import UsageError
 from confman_tui.load.locustfiles import protocol
 from confman_tui.load.run_model import RunPlan
-from confman_tui.load.workers.clock_offset import anchor
-from confman_tui.load.workers.messages import plain
+from confman_tui.load.workers.clock_offset import clock_anchor
+from confman_tui.load.workers.messages import sanitize_text
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.settings import Settings
 from confman_tui.settings.tiers import TIERS, namespaces_of
 from confman_tui.workloads.data.key_registry import write_registry
 
-IMPORT_S = 60.0
+IMPORT_TIMEOUT_S = 60.0
 """Time limit of a file's import, and of its ``init`` listeners."""
-MAX_OUTPUT = 1 << 20
+MAX_OUTPUT_BYTES = 1 << 20
 """Only the end of a worker's output is saved."""
 
 
@@ -55,7 +55,7 @@ class WorkerProcess:
         self._connection = gevent.socket.socket(fileno=ours.detach())
         self.messages = protocol.incoming(self._connection)
         self._reader = gevent.spawn(self._read_output)
-        self.send(protocol.Load(replace(plan, csv_prefix=None), index, registry_file, anchor()))
+        self.send(protocol.LoadLocustfile(replace(plan, csv_prefix=None), index, registry_file, clock_anchor()))
 
     def send(self, message: protocol.Message) -> None:
         with contextlib.suppress(OSError):
@@ -64,32 +64,34 @@ class WorkerProcess:
     def wait_until_loaded(self) -> str:
         """Wait for `Loaded` and return its digest. Raises UsageError if the file can't be run."""
         path = self._plan.workload.locustfile
-        with gevent.Timeout(IMPORT_S, UsageError(f"{path} did not finish loading within {IMPORT_S:g} s")):
-            loaded: protocol.Loaded | None = next(self.messages, None)
+        with gevent.Timeout(
+            IMPORT_TIMEOUT_S, UsageError(f"{path} did not finish loading within {IMPORT_TIMEOUT_S:g} s")
+        ):
+            loaded: protocol.LocustfileLoaded | None = next(self.messages, None)
         if loaded is None:
-            raise UsageError(f"{path} ended its worker while loading: {self.how_it_ended()}")
+            raise UsageError(f"{path} ended its worker while loading: {self.describe_exit()}")
         if loaded.error:
-            raise UsageError(plain(self._hidden(loaded.error), 600))
+            raise UsageError(sanitize_text(self._redact_api_key(loaded.error), 600))
         return loaded.digest
 
-    def how_it_ended(self) -> str:
+    def describe_exit(self) -> str:
         self._reader.join(0.5)
         last_line = self.output.strip().rpartition("\n")[2]
-        return self.process.how_it_ended() + f" ({plain(last_line, 200)})" * bool(last_line)
+        return self.process.exit_text() + f" ({sanitize_text(last_line, 200)})" * bool(last_line)
 
     @property
     def output(self) -> str:
         """What the file printed and logged, without the API key."""
-        return self._hidden(self._output.decode(errors="replace"))
+        return self._redact_api_key(self._output.decode(errors="replace"))
 
-    def _hidden(self, text: str) -> str:
+    def _redact_api_key(self, text: str) -> str:
         return text.replace(self._plan.api_key, "(hidden)") if self._plan.api_key else text
 
     def _read_output(self) -> None:
         gevent.os.make_nonblocking(self._pipe)
         while data := gevent.os.nb_read(self._pipe, 1 << 16):
             self._output += data
-            del self._output[:-MAX_OUTPUT]
+            del self._output[:-MAX_OUTPUT_BYTES]
             gevent.sleep(0.001)  # a file that prints without end must not keep this thread busy
 
     def kill(self) -> None:

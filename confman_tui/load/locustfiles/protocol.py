@@ -13,7 +13,7 @@ from confman_tui.load.second import SecondCounts
 from confman_tui.load.workers.messages import BeginRun, EndRun, TroubleSeen, UseTargets
 
 
-class Load(Struct, tag=True):
+class LoadLocustfile(Struct, tag=True):
     """Import the plan's locustfile, and get ready to run every ``plan.workers``-th user from ``index`` on."""
 
     plan: RunPlan
@@ -22,14 +22,14 @@ class Load(Struct, tag=True):
     clock_anchor: float
 
 
-class Loaded(Struct, tag=True):
-    """The response to `Load`."""
+class LocustfileLoaded(Struct, tag=True):
+    """The response to `LoadLocustfile`."""
 
     digest: str = ""
     error: str = ""
 
 
-class Report(Struct, tag=True):
+class SecondReport(Struct, tag=True):
     """A worker's counts for one second of the run."""
 
     number: int
@@ -38,20 +38,30 @@ class Report(Struct, tag=True):
     locust_stats: dict[str, Any]
 
 
-class Raised(Struct, tag=True):
+class TaskErrorsReport(Struct, tag=True):
     """The exceptions of a worker so far."""
 
     errors: list[TaskError]
 
 
-class Finished(Struct, tag=True):
+class LocustfileFinished(Struct, tag=True):
     """The users have stopped, and the file's listeners have run."""
 
     exit_code: int
     """``environment.process_exit_code``, or 0."""
 
 
-Message = Load | Loaded | Report | Raised | Finished | BeginRun | EndRun | UseTargets | TroubleSeen
+Message = (
+    LoadLocustfile
+    | LocustfileLoaded
+    | SecondReport
+    | TaskErrorsReport
+    | LocustfileFinished
+    | BeginRun
+    | EndRun
+    | UseTargets
+    | TroubleSeen
+)
 _decode = msgspec.msgpack.Decoder(Message).decode
 
 

@@ -18,20 +18,20 @@ from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.locust_csv import CsvFiles
 from confman_tui.load.locustfiles.process import WorkerProcess
-from confman_tui.load.locustfiles.protocol import Finished, Raised, Report
+from confman_tui.load.locustfiles.protocol import LocustfileFinished, SecondReport, TaskErrorsReport
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample, TaskError
 from confman_tui.load.targets import TargetBoard, Targets
-from confman_tui.load.workers.master import waited
-from confman_tui.load.workers.merged_seconds import MergedSeconds
+from confman_tui.load.workers.master import wait_until
+from confman_tui.load.workers.merged_seconds import SampleEmitter
 from confman_tui.load.workers.messages import BeginRun, EndRun, TroubleSeen, UseTargets
 
-STOP_S = 4.0
+STOP_TIMEOUT_S = 4.0
 """A worker that has not reported its last second this long after the end is killed."""
-TEARDOWN_S = 15.0
+TEARDOWN_TIMEOUT_S = 15.0
 """How long ``on_stop`` and the file's listeners may take after that."""
-_HURRIED_S = 1.5
+_SHUTDOWN_TIMEOUT_S = 1.5
 """Replaces both limits when the program is exiting."""
-_EXIT_S = 1.0
+_ATEXIT_TIMEOUT_S = 1.0
 
 
 class LocustfileRun:
@@ -42,11 +42,11 @@ class LocustfileRun:
         self._board = board
         self._on_notice = on_notice
         self._workers: list[WorkerProcess] = []
-        self._latest: dict[str, Report] = {}
+        self._latest_reports: dict[str, SecondReport] = {}
         self._errors: dict[str, list[TaskError]] = {}
         self._exit_codes: dict[str, int] = {}
         self._problems: list[str] = []
-        self._defect: BaseException | None = None
+        self._fatal_error: BaseException | None = None
         self._end = Event()
         self._kill_at = float("inf")
         self._environment: Any = Environment()
@@ -61,7 +61,7 @@ class LocustfileRun:
             for index in range(plan.workers):
                 self._workers.append(WorkerProcess(plan, index, registry_file))
             digest, *_ = [worker.wait_until_loaded() for worker in self._workers]
-            self._send(UseTargets(self._board.current))
+            self._broadcast(UseTargets(self._board.current))
             for worker in self._workers:
                 worker.wait_until_loaded()
         except BaseException:
@@ -77,7 +77,7 @@ class LocustfileRun:
     @property
     def health(self) -> EngineHealth:
         """The run's current state; safe to read from any thread."""
-        seconds = [report.counts for report in tuple(self._latest.values())]
+        seconds = [report.counts for report in tuple(self._latest_reports.values())]
         users, in_flight = sum(one.users for one in seconds), sum(one.in_flight for one in seconds)
         return EngineHealth(self.began is not None, self._end.is_set(), users, in_flight)
 
@@ -85,7 +85,7 @@ class LocustfileRun:
         """Stop the users; with ``within_s`` the program is ending, and the workers get little time."""
         self._end.set()
         if within_s is not None:
-            self._kill_at = min(self._kill_at, now() + within_s + _HURRIED_S)
+            self._kill_at = min(self._kill_at, now() + within_s + _SHUTDOWN_TIMEOUT_S)
 
     def abort(self) -> None:
         """Make `load` fail at once."""
@@ -97,9 +97,9 @@ class LocustfileRun:
 
     def set_targets(self, targets: Targets) -> None:
         if self.began is not None:
-            self._send(UseTargets(targets))
+            self._broadcast(UseTargets(targets))
 
-    def _send(self, message: BeginRun | EndRun | UseTargets) -> None:
+    def _broadcast(self, message: BeginRun | EndRun | UseTargets) -> None:
         for worker in self._workers:
             worker.send(message)
 
@@ -114,7 +114,7 @@ class LocustfileRun:
         files = CsvFiles(self._environment, prefix, full_history=plan.full_history) if prefix is not None else None
         greenlets = [gevent.spawn(files.write_each_second)] if files is not None else []
         try:
-            outcome = self._drive(greenlets)
+            outcome = self._run_to_end(greenlets)
             gevent.killall(greenlets)
             self.close()
             if files is None:
@@ -134,25 +134,25 @@ class LocustfileRun:
             if files is not None:
                 files.discard()
 
-    def _drive(self, greenlets: list[Any]) -> RunOutcome:
+    def _run_to_end(self, greenlets: list[Any]) -> RunOutcome:
         plan = self._plan
         self.began = started = now()
         ends = float("inf") if plan.duration_s is None else started + plan.warmup_s + plan.duration_s
-        seconds = MergedSeconds(started, plan.warmup_s, self._on_sample, self._fail)
-        self._send(BeginRun(started))
+        seconds = SampleEmitter(started, plan.warmup_s, self._on_sample, self._fail)
+        self._broadcast(BeginRun(started))
         self.set_targets(self._board.current)
-        readers = [gevent.spawn(self._read, worker, seconds) for worker in self._workers]
+        readers = [gevent.spawn(self._read_messages, worker, seconds) for worker in self._workers]
         greenlets += readers
         while not self._end.wait(0.05) and now() < ends and not all(reader.ready() for reader in readers):
-            seconds.pass_on_due()
+            seconds.emit_complete()
         stopped_at = now()
         if stopped_at < ends:
-            self._send(EndRun())
+            self._broadcast(EndRun())
         self._end.set()
-        self._wait_for(readers, stopped_at)
-        seconds.pass_on_rest()
-        if self._defect is not None:
-            raise self._defect
+        self._wait_for_workers(readers, stopped_at)
+        seconds.emit_remaining()
+        if self._fatal_error is not None:
+            raise self._fatal_error
         ended = stopped_at if self._problems else seconds.ended
         return replace(
             seconds.totals.outcome(max(ended, seconds.ended), stopped_early=ended < ends - 0.01),
@@ -161,50 +161,50 @@ class LocustfileRun:
             locustfile_exit_code=max(map(abs, self._exit_codes.values()), default=0),
         )
 
-    def _wait_for(self, readers: list[Any], since: float) -> None:
+    def _wait_for_workers(self, readers: list[Any], since: float) -> None:
         for worker, reader in zip(self._workers, readers, strict=True):
             while not reader.ready():
-                stopped = worker.name in self._latest and self._latest[worker.name].last
-                if now() > min(self._kill_at, since + STOP_S + TEARDOWN_S * stopped):
+                stopped = worker.name in self._latest_reports and self._latest_reports[worker.name].last
+                if now() > min(self._kill_at, since + STOP_TIMEOUT_S + TEARDOWN_TIMEOUT_S * stopped):
                     reader.kill()
                     worker.kill()
                     why = "on_stop or a listener did not return" if stopped else "a task did not yield"
                     self._problems.append(f"{worker.name} was killed because {why}")
                 reader.join(0.05)
 
-    def _read(self, worker: WorkerProcess, seconds: MergedSeconds) -> None:
+    def _read_messages(self, worker: WorkerProcess, seconds: SampleEmitter) -> None:
         seconds.join(worker.name)
         try:
             for message in worker.messages:
                 self._on_message(worker.name, message, seconds)
-                if isinstance(message, Finished):
-                    waited(_EXIT_S, lambda: worker.process.poll() is not None)
+                if isinstance(message, LocustfileFinished):
+                    wait_until(_ATEXIT_TIMEOUT_S, lambda: worker.process.poll() is not None)
                     return
-            self._problems.append(f"{worker.name} ended during the run: {worker.how_it_ended()}")
+            self._problems.append(f"{worker.name} ended during the run: {worker.describe_exit()}")
             self._on_notice(self._problems[-1])
         except Exception as error:
             self._fail(error)
         finally:
             seconds.leave(worker.name)
 
-    def _on_message(self, worker: str, message: object, seconds: MergedSeconds) -> None:
+    def _on_message(self, worker: str, message: object, seconds: SampleEmitter) -> None:
         match message:
-            case Report(number, last, counts, stats):
-                self._latest[worker] = message
+            case SecondReport(number, last, counts, stats):
+                self._latest_reports[worker] = message
                 self._environment.runner.user_count = self.health.users
                 if counts.start >= (warm_at := seconds.started + self._plan.warmup_s) - 0.0005:
                     self._environment.events.worker_report.fire(client_id=worker, data=stats)
                     self._environment.stats.total.start_time = warm_at  # Locust's rates count from there
                 seconds.add(worker, number, counts, last=last)
-                seconds.pass_on_due()
+                seconds.emit_complete()
             case TroubleSeen(what=what):
                 self._report_trouble(what)
-            case Raised(errors):
+            case TaskErrorsReport(errors):
                 known = {error.frames for error in self._merged_errors()}
                 self._errors[worker] = errors
                 for error in (error for error in errors if error.frames not in known):
                     self._on_notice(f"{self._plan.scenario} raised {' at '.join((error.message, *error.frames[:1]))}")
-            case Finished(code):
+            case LocustfileFinished(code):
                 self._exit_codes[worker] = code
 
     def _merged_errors(self) -> tuple[TaskError, ...]:
@@ -215,5 +215,5 @@ class LocustfileRun:
         return tuple(sorted(merged.values(), key=lambda error: -error.count))
 
     def _fail(self, error: BaseException) -> None:
-        self._defect = self._defect or error
+        self._fatal_error = self._fatal_error or error
         self._end.set()

@@ -26,25 +26,33 @@ from confman_tui.clients.tls import MACHINE_CAS, make_context
 from confman_tui.core.child_process.inside import EXIT_ORPHANED, end_with_program
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
-from confman_tui.load.cpu_wait import waited_s
+from confman_tui.load.cpu_wait import run_queue_wait_s
 from confman_tui.load.locustfiles import loader
 from confman_tui.load.locustfiles.meter import Meter
-from confman_tui.load.locustfiles.protocol import Finished, Load, Loaded, Raised, Report, incoming, send
+from confman_tui.load.locustfiles.protocol import (
+    LoadLocustfile,
+    LocustfileFinished,
+    LocustfileLoaded,
+    SecondReport,
+    TaskErrorsReport,
+    incoming,
+    send,
+)
 from confman_tui.load.targets import ROUTES, Targets
 from confman_tui.load.workers.clock_offset import ClockOffset
-from confman_tui.load.workers.messages import BeginRun, EndRun, TroubleSeen, UseTargets, plain
+from confman_tui.load.workers.messages import BeginRun, EndRun, TroubleSeen, UseTargets, sanitize_text
 
 TICK_S = 0.05
-STALLED_S = 1.0
+STALL_THRESHOLD_S = 1.0
 """A request in flight for longer makes the program poll and probe faster."""
-ON_STOP_S = 1.0
+ON_STOP_GRACE_S = 1.0
 """Requests of ``on_stop`` count if they end within this time."""
 
 
-class Runner(LocalRunner):
+class LocustfileRunner(LocalRunner):
     """Starts this worker's share of the users, each on the node that ``--reads`` chooses."""
 
-    def __init__(self, environment: Any, job: Load, meter: Meter) -> None:
+    def __init__(self, environment: Any, job: LoadLocustfile, meter: Meter) -> None:
         super().__init__(environment)
         self.worker_index, self.worker_count = job.index, job.plan.workers
         self._meter = meter
@@ -53,7 +61,7 @@ class Runner(LocalRunner):
         self._targets = Targets()
         self._next_number = 0
 
-    def follow(self, targets: Targets) -> None:
+    def set_targets(self, targets: Targets) -> None:
         """Move each user to its node, unless the file has pointed its client elsewhere."""
         self._targets = targets
         self._meter.set_nodes(targets.nodes)
@@ -83,34 +91,34 @@ class Runner(LocalRunner):
         if isinstance(user, locust.HttpUser | locust.FastHttpUser):
             client: Any = user.client
             if hasattr(client, "request"):
-                client.request = self._meter.timed(client.request, number)
+                client.request = self._meter.track_in_flight(client.request, number)
             if tls != MACHINE_CAS and isinstance(user, locust.HttpUser):
                 client.verify = False if tls.insecure else tls.ca_file or True
                 client.cert = (tls.cert_file, tls.key_file) if tls.key_file else tls.cert_file
         return user
 
 
-class Worker:
+class LocustfileWorker:
     """Runs the users and reports each second. Only the main greenlet sends, so that no message is cut off."""
 
-    def __init__(self, connection: Any, job: Load, environment: Any) -> None:
+    def __init__(self, connection: Any, job: LoadLocustfile, environment: Any) -> None:
         self._connection = connection
         self._job = job
         self._environment = environment
         self._meter = meter = Meter(job.plan, environment.stats)
-        self._runner = environment.runner = Runner(environment, job, meter)
+        self._runner = environment.runner = LocustfileRunner(environment, job, meter)
         self._offset_s = ClockOffset(job.clock_anchor).seconds
         self._end = Event()
-        self._number = self._errors_sent = 0
-        self._used = self._usage()
+        self._second_number = self._errors_sent = 0
+        self._last_cpu_times = self._cpu_times()
         environment.events.request.add_listener(meter.on_request)
         environment.events.user_error.add_listener(meter.on_exception)
         # Exceptions of listeners and of on_stop are only logged, and those that end a greenlet only printed.
         for logger in (logging.getLogger(), logging.getLogger("locust.user.task")):
-            logger.addFilter(self._count_logged)
+            logger.addFilter(self._count_logged_exception)
         gevent.get_hub().print_exception = lambda context, kind, error, trace: meter.on_exception(error)
 
-    def _count_logged(self, record: logging.LogRecord) -> bool:
+    def _count_logged_exception(self, record: logging.LogRecord) -> bool:
         """Count an exception that Locust logs, and drop the record: there may be thousands per second."""
         if record.levelno < logging.ERROR or not loader.is_library(record.pathname) or not sys.exception():
             return True
@@ -121,23 +129,23 @@ class Worker:
         environment, runner = self._environment, self._runner
         for message in messages:
             if isinstance(message, UseTargets):
-                runner.follow(message.targets)
+                runner.set_targets(message.targets)
                 environment.host = environment.parsed_options.host = message.targets.for_leader(0)
                 environment.events.init.fire(environment=environment, runner=runner, web_ui=None)
-                send(self._connection, Loaded())
+                send(self._connection, LocustfileLoaded())
             elif isinstance(message, BeginRun):
                 gevent.spawn(self._listen, messages)
                 self._run(message.started - self._offset_s)
                 environment.events.quitting.fire(environment=environment, reverse=True)
                 environment.events.quit.fire(exit_code=environment.process_exit_code or 0)
                 self._send_errors()
-                send(self._connection, Finished(int(environment.process_exit_code or 0)))
+                send(self._connection, LocustfileFinished(int(environment.process_exit_code or 0)))
                 return
 
     def _listen(self, messages: Iterator[Any]) -> None:
         for message in messages:
             if isinstance(message, UseTargets):
-                self._runner.follow(message.targets)
+                self._runner.set_targets(message.targets)
             elif isinstance(message, EndRun):
                 self._end.set()
         os._exit(EXIT_ORPHANED)
@@ -145,49 +153,49 @@ class Worker:
     def _run(self, started: float) -> None:
         plan, meter, runner = self._job.plan, self._meter, self._runner
         ends = float("inf") if plan.duration_s is None else started + plan.warmup_s + plan.duration_s
-        meter.cut(started, 0, 0.0)  # drops the requests of init listeners
-        self._used, lag_s = self._usage(), 0.0
+        meter.close_second(started, 0, 0.0)  # drops the requests of init listeners
+        self._last_cpu_times, lag_s = self._cpu_times(), 0.0
         runner.start(plan.users, spawn_rate=plan.users)
         while True:
-            due = min(now() + TICK_S, started + self._number + 1, ends)
+            due = min(now() + TICK_S, started + self._second_number + 1, ends)
             self._end.wait(max(0.0, due - now()))
             at = now()
             lag_s = max(lag_s, at - due)
             if self._end.is_set() or at >= ends or runner.state == STATE_STOPPED:
                 break
-            meter.recorder.mark(at)
-            if trouble := meter.trouble or "a request is stalled" * (meter.oldest_s(at) > STALLED_S):
+            meter.recorder.mark_reads(at)
+            if trouble := meter.trouble or "a request is stalled" * (meter.oldest_s(at) > STALL_THRESHOLD_S):
                 meter.trouble = ""
-                send(self._connection, TroubleSeen(0, plain(trouble)))
-            if at >= started + self._number + 1:
-                self._number = int(at - started)
-                self._report(at, runner.user_count, lag_s)
+                send(self._connection, TroubleSeen(0, sanitize_text(trouble)))
+            if at >= started + self._second_number + 1:
+                self._second_number = int(at - started)
+                self._report_second(at, runner.user_count, lag_s)
                 lag_s = 0.0
         users, stopping = runner.user_count, gevent.spawn(runner.quit)
-        stopping.join(ON_STOP_S)
-        self._number += 1
-        self._report(at, users, lag_s, last=True)
+        stopping.join(ON_STOP_GRACE_S)
+        self._second_number += 1
+        self._report_second(at, users, lag_s, last=True)
         stopping.join()
 
     @staticmethod
-    def _usage() -> tuple[float, float, float]:
-        return now(), time.process_time(), waited_s(threading.get_native_id()) or 0.0
+    def _cpu_times() -> tuple[float, float, float]:
+        return now(), time.process_time(), run_queue_wait_s(threading.get_native_id()) or 0.0
 
-    def _report(self, at: float, users: int, lag_s: float, *, last: bool = False) -> None:
-        second, stats = self._meter.cut(at, users, lag_s)
-        before, self._used = self._used, self._usage()
-        seconds, cpu, wait = (later - earlier for later, earlier in zip(self._used, before, strict=True))
+    def _report_second(self, at: float, users: int, lag_s: float, *, last: bool = False) -> None:
+        second, stats = self._meter.close_second(at, users, lag_s)
+        before, self._last_cpu_times = self._last_cpu_times, self._cpu_times()
+        seconds, cpu, wait = (later - earlier for later, earlier in zip(self._last_cpu_times, before, strict=True))
         name, seconds = f"worker-{self._job.index + 1}", max(seconds, 1e-3)
         second.worker_cpu, second.worker_wait = {name: cpu / seconds}, {name: min(1.0, wait / seconds)}
         second.start, second.end = second.start + self._offset_s, second.end + self._offset_s
         self._send_errors()
-        send(self._connection, Report(self._number, last, second, stats))
+        send(self._connection, SecondReport(self._second_number, last, second, stats))
 
     def _send_errors(self) -> None:
         errors = list(self._meter.errors.values())
         if (count := sum(error.count for error in errors)) > self._errors_sent:
             self._errors_sent = count
-            send(self._connection, Raised(errors))
+            send(self._connection, TaskErrorsReport(errors))
 
 
 def main(descriptor: int) -> None:
@@ -199,11 +207,11 @@ def main(descriptor: int) -> None:
     try:
         environment = loader.load(job)
     except UsageError as error:
-        send(connection, Loaded(error=str(error).encode(errors="replace").decode()))
+        send(connection, LocustfileLoaded(error=str(error).encode(errors="replace").decode()))
         return
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
-    worker = Worker(connection, job, environment)
-    send(connection, Loaded(loader.digest(job.plan.workload.locustfile)))
+    worker = LocustfileWorker(connection, job, environment)
+    send(connection, LocustfileLoaded(loader.digest(job.plan.workload.locustfile)))
     worker.serve(messages)
 
 

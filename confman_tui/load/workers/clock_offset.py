@@ -12,11 +12,11 @@ from collections import deque
 
 from confman_tui.core.clock import now
 
-_KEPT_S = 60.0
+_MAX_READING_AGE_S = 60.0
 """Clocks drift, so older readings are dropped."""
 
 
-def anchor() -> float:
+def clock_anchor() -> float:
     """Return the seconds that this process's clock adds to the machine's monotonic clock."""
     return now() - time.monotonic()
 
@@ -26,18 +26,18 @@ class ClockOffset:
 
     def __init__(self, master_anchor: float | None = None) -> None:
         """``master_anchor`` is the master's `clock_anchor` if it runs on this machine, or else None."""
-        self._answers: deque[tuple[float, float, float]] = deque()
-        self.fixed = master_anchor is not None
-        self.seconds = master_anchor - anchor() if master_anchor is not None else 0.0
-        self.uncertainty_s = 0.0 if self.fixed else float("inf")
+        self._readings: deque[tuple[float, float, float]] = deque()
+        self.is_exact = master_anchor is not None
+        self.seconds = master_anchor - clock_anchor() if master_anchor is not None else 0.0
+        self.uncertainty_s = 0.0 if self.is_exact else float("inf")
 
-    def on_answer(self, asked: float, master: float, answered: float) -> None:
+    def add_reading(self, sent_at: float, master_time: float, received_at: float) -> None:
         """Update the offset from one round trip. ``sent_at`` and ``received_at`` are on this process's clock."""
-        if self.fixed or answered < asked:
+        if self.is_exact or received_at < sent_at:
             return
-        answers = self._answers
-        answers.append((answered, answered - asked, master - (asked + answered) / 2))
-        while answers[0][0] < answered - _KEPT_S:
-            answers.popleft()
-        _at, round_trip, self.seconds = min(answers, key=lambda answer: answer[1])
+        readings = self._readings
+        readings.append((received_at, received_at - sent_at, master_time - (sent_at + received_at) / 2))
+        while readings[0][0] < received_at - _MAX_READING_AGE_S:
+            readings.popleft()
+        _at, round_trip, self.seconds = min(readings, key=lambda reading: reading[1])
         self.uncertainty_s = round_trip / 2

@@ -16,31 +16,31 @@ from msgspec import Meta
 from confman_tui.load.run_model import LOCUST_ROWS
 from confman_tui.load.second import Text
 from confman_tui.load.workers import messages
-from confman_tui.load.workers.messages import Kind
+from confman_tui.load.workers.messages import MessageKind
 from confman_tui.settings.values import MAX_USERS
 
-MOST_FROM_WORKER = 1 << 20
+MAX_WORKER_MESSAGE_BYTES = 1 << 20
 """libzmq drops a connection that sends a longer message."""
-MOST_FROM_MASTER = 32 << 20
+MAX_MASTER_MESSAGE_BYTES = 32 << 20
 """A plan of a hundred thousand keys takes 5 MB."""
-_LONGEST_NAME = 255
-_MOST_ANSWERS = 2_000_000
+_MAX_NAME_LENGTH = 255
+_MAX_REQUESTS_PER_REPORT = 2_000_000
 
 _Name = Annotated[str, Meta(max_length=300)]
-_Users = Annotated[int, Meta(ge=0, le=MAX_USERS)]
-_UsersOfClass = Annotated[dict[Annotated[str, Meta(max_length=40)], _Users], Meta(max_length=8)]
-_Counted = Annotated[int, Meta(ge=0, le=_MOST_ANSWERS)]
+_UserNumber = Annotated[int, Meta(ge=0, le=MAX_USERS)]
+_UsersByClass = Annotated[dict[Annotated[str, Meta(max_length=40)], _UserNumber], Meta(max_length=8)]
+_RequestCount = Annotated[int, Meta(ge=0, le=_MAX_REQUESTS_PER_REPORT)]
 _Milliseconds = Annotated[float, Meta(ge=0, le=1e8)]
 _Sum = Annotated[float, Meta(ge=0, le=1e14)]
-_Moment = Annotated[float, Meta(ge=0, le=1e11)]
-_Latencies = Annotated[dict[Annotated[int, Meta(ge=0, le=10**8)], _Counted], Meta(max_length=4_000)]
-_PerSecond = Annotated[dict[Annotated[int, Meta(ge=0, le=10**11)], _Counted], Meta(max_length=4_000)]
+_Timestamp = Annotated[float, Meta(ge=0, le=1e11)]
+_Latencies = Annotated[dict[Annotated[int, Meta(ge=0, le=10**8)], _RequestCount], Meta(max_length=4_000)]
+_PerSecond = Annotated[dict[Annotated[int, Meta(ge=0, le=10**11)], _RequestCount], Meta(max_length=4_000)]
 _TYPES, _NAMES = ("|".join(map(re.escape, column)) for column in zip(*LOCUST_ROWS.values(), strict=True))
 _RowType = Annotated[str, Meta(pattern=rf"\A({_TYPES}|)\Z")]
 _RowName = Annotated[str, Meta(pattern=rf"\A({_NAMES}|Aggregated)\Z")]
 
 
-class NoMessage(Exception):
+class InvalidMessage(Exception):
     """Not a valid message. The text says why, and is safe to show."""
 
 
@@ -64,11 +64,11 @@ class StatsEntry(TypedDict):
 
     name: _RowName
     method: _RowType
-    last_request_timestamp: _Moment | None
-    start_time: _Moment
-    num_requests: _Counted
-    num_none_requests: _Counted
-    num_failures: _Counted
+    last_request_timestamp: _Timestamp | None
+    start_time: _Timestamp
+    num_requests: _RequestCount
+    num_none_requests: _RequestCount
+    num_failures: _RequestCount
     total_response_time: _Sum
     max_response_time: _Milliseconds
     min_response_time: _Milliseconds | None
@@ -82,9 +82,9 @@ class _StatsError(TypedDict):
     name: _RowName
     method: _RowType
     error: Text
-    occurrences: _Counted
-    first_seen: NotRequired[_Moment | None]
-    last_seen: NotRequired[_Moment | None]
+    occurrences: _RequestCount
+    first_seen: NotRequired[_Timestamp | None]
+    last_seen: NotRequired[_Timestamp | None]
 
 
 class Stats(TypedDict):
@@ -93,13 +93,13 @@ class Stats(TypedDict):
     stats: Annotated[list[StatsEntry], Meta(max_length=len(LOCUST_ROWS))]
     stats_total: StatsEntry
     errors: Annotated[dict[Annotated[str, Meta(max_length=64)], _StatsError], Meta(max_length=128 * len(LOCUST_ROWS))]
-    user_classes_count: _UsersOfClass
-    user_count: _Users
+    user_classes_count: _UsersByClass
+    user_count: _UserNumber
 
 
 class _Spawned(TypedDict):
-    user_classes_count: _UsersOfClass
-    user_count: _Users
+    user_classes_count: _UsersByClass
+    user_count: _UserNumber
 
 
 class _Exception(TypedDict):
@@ -112,20 +112,20 @@ class _Acknowledged(TypedDict):
 
 
 class _Spawn(TypedDict):
-    timestamp: _Moment
-    user_classes_count: _UsersOfClass
+    timestamp: _Timestamp
+    user_classes_count: _UsersByClass
     host: Annotated[str, Meta(max_length=100)] | None
     stop_timeout: Annotated[float, Meta(ge=0, le=1e5)] | None
     parsed_options: Annotated[dict[str, str], Meta(max_length=0)]
 
 
 class _UserCount(TypedDict):
-    user_count: _Users
+    user_count: _UserNumber
 
 
-_FROM_WORKER: dict[str, Any] = {
-    Kind.HELLO: Hello,
-    Kind.MESSAGE: bytes,
+_WORKER_MESSAGE_TYPES: dict[str, Any] = {
+    MessageKind.HELLO: Hello,
+    MessageKind.MESSAGE: bytes,
     "client_ready": Annotated[str, Meta(max_length=40)],
     "client_stopped": None,
     "heartbeat": _Heartbeat,
@@ -136,10 +136,10 @@ _FROM_WORKER: dict[str, Any] = {
     "quit": None,
 }
 """The kinds that our workers send. Locust's ``logs`` and ``locustfile`` (a request for a file) are not allowed."""
-_FROM_MASTER: dict[str, Any] = {
-    Kind.REFUSED: Annotated[str, Meta(max_length=300)],
-    Kind.WAIT: Annotated[str, Meta(max_length=300)] | None,
-    Kind.MESSAGE: bytes,
+_MASTER_MESSAGE_TYPES: dict[str, Any] = {
+    MessageKind.REFUSED: Annotated[str, Meta(max_length=300)],
+    MessageKind.WAIT: Annotated[str, Meta(max_length=300)] | None,
+    MessageKind.MESSAGE: bytes,
     "ack": _Acknowledged | None,
     "spawn": _Spawn,
     "spawning_complete": _UserCount,
@@ -148,11 +148,11 @@ _FROM_MASTER: dict[str, Any] = {
     "quit": None,
 }
 
-_whole = msgspec.msgpack.Decoder(
-    tuple[Annotated[str, Meta(max_length=40)], msgspec.Raw, Annotated[str, Meta(max_length=_LONGEST_NAME)]]
+_decode_envelope = msgspec.msgpack.Decoder(
+    tuple[Annotated[str, Meta(max_length=40)], msgspec.Raw, Annotated[str, Meta(max_length=_MAX_NAME_LENGTH)]]
 ).decode
-_from_worker = {kind: msgspec.msgpack.Decoder(data).decode for kind, data in _FROM_WORKER.items()}
-_from_master = {kind: msgspec.msgpack.Decoder(data).decode for kind, data in _FROM_MASTER.items()}
+_worker_decoders = {kind: msgspec.msgpack.Decoder(data).decode for kind, data in _WORKER_MESSAGE_TYPES.items()}
+_master_decoders = {kind: msgspec.msgpack.Decoder(data).decode for kind, data in _MASTER_MESSAGE_TYPES.items()}
 
 
 def connection_id(address: bytes) -> str | None:
@@ -161,30 +161,30 @@ def connection_id(address: bytes) -> str | None:
         name = address.decode()
     except UnicodeDecodeError:
         return None
-    return name if name and name.isprintable() and len(name) <= _LONGEST_NAME else None
+    return name if name and name.isprintable() and len(name) <= _MAX_NAME_LENGTH else None
 
 
-def from_worker(client_id: str, data: bytes) -> Message:
+def decode_from_worker(client_id: str, data: bytes) -> Message:
     """Decode a worker's message, with ``client_id`` in place of the sender it claims. Raises InvalidMessage."""
-    return _message(data, _from_worker, messages.from_worker, client_id)
+    return _decode_message(data, _worker_decoders, messages.decode_from_worker, client_id)
 
 
-def from_master(data: bytes) -> Message:
-    return _message(data, _from_master, messages.from_master, None)
+def decode_from_master(data: bytes) -> Message:
+    return _decode_message(data, _master_decoders, messages.decode_from_master, None)
 
 
-def _message(data: bytes, kinds: dict[str, Any], ours: Any, sender: str | None) -> Message:
+def _decode_message(data: bytes, kinds: dict[str, Any], decode_own: Any, sender: str | None) -> Message:
     what = "it is no message"
     try:
-        kind, raw, receiver = _whole(data)
+        kind, raw, receiver = _decode_envelope(data)
         decode = kinds.get(kind)
         if decode is None:
-            raise NoMessage("it is of no known kind")
+            raise InvalidMessage("it is of no known kind")
         what = f"'{kind}' is malformed"
         content = decode(raw)
-        if kind == Kind.MESSAGE:
-            content = ours(content)
+        if kind == MessageKind.MESSAGE:
+            content = decode_own(content)
             what = f"'{type(content).__name__}' is malformed"
     except (ValueError, TypeError, RecursionError, OverflowError) as error:
-        raise NoMessage(f"{what}: {messages.plain(str(error), 120)}") from None
+        raise InvalidMessage(f"{what}: {messages.sanitize_text(str(error), 120)}") from None
     return Message(kind, content, receiver if sender is None else sender)  # type: ignore[no-untyped-call]

@@ -12,8 +12,8 @@ from confman_tui.clients.addresses import parse_nodes
 from confman_tui.clients.tls import TlsOptions
 from confman_tui.core import errors, signals
 from confman_tui.load.locust_logs import LogCapture
-from confman_tui.load.locust_setup import prepare
-from confman_tui.load.workers.plan import NoMasterError, WorkerOptions
+from confman_tui.load.locust_setup import prepare_locust
+from confman_tui.load.workers.plan import NoMasterError, WorkerConfig
 from confman_tui.settings import Settings, worker_token
 from confman_tui.settings.values import host_port
 from confman_tui.systems.interface import Account
@@ -33,17 +33,17 @@ def run_worker(settings: Settings) -> int:
             "on both"
         )
     nodes = parse_nodes(settings.nodes) if settings.nodes is not None else ()
-    prepare()
+    prepare_locust()
     LogCapture(None).install()
-    from confman_tui.load.workers.worker import work
+    from confman_tui.load.workers.worker import serve_master
 
     name = f"{socket.gethostname()}-{os.getpid()}"
-    _say(f"confman-tui {__version__}: worker {name}; looking for the master at {host_port(host, port)}")
+    _print_status(f"confman-tui {__version__}: worker {name}; looking for the master at {host_port(host, port)}")
     if settings.insecure:
-        _say("--insecure: certificates of nodes are not checked, so a man in the middle can read the API key")
+        _print_status("--insecure: certificates of nodes are not checked, so a man in the middle can read the API key")
     try:
-        reason = work(
-            WorkerOptions(
+        reason = serve_master(
+            WorkerConfig(
                 host,
                 port,
                 name=name,
@@ -55,18 +55,18 @@ def run_worker(settings: Settings) -> int:
                 tls=TlsOptions.of(settings),
                 system=settings.system,
             ),
-            _say,
+            _print_status,
         )
     except NoMasterError as error:
-        _say(f"confman-tui: {error}")
+        _print_status(f"confman-tui: {error}")
         return error.exit_code
     finally:
-        signals.stand()  # gevent resets signals to the system's default, not to the previous handlers
-    _say(f"worker ends: {reason}")
+        signals.install_exit_handlers()  # gevent resets signals to the system's default, not to the previous handlers
+    _print_status(f"worker ends: {reason}")
     return errors.EXIT_OK
 
 
-def _say(text: str) -> None:
+def _print_status(text: str) -> None:
     with contextlib.suppress(OSError, ValueError):
         sys.stderr.write(text + "\n")
         sys.stderr.flush()

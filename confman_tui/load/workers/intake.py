@@ -13,37 +13,37 @@ from locust.runners import STATE_RUNNING, STATE_SPAWNING
 from confman_tui.core.clock import now
 from confman_tui.load.workers import messages
 from confman_tui.load.workers.envelope import Hello
-from confman_tui.load.workers.messages import ClockAnswer, ClockAsked, Kind, plain
+from confman_tui.load.workers.messages import ClockRequest, ClockResponse, MessageKind, sanitize_text
 from confman_tui.load.workers.plausible import Implausible
-from confman_tui.load.workers.worker_record import MasterOfIntake, WorkerRecord
+from confman_tui.load.workers.worker_record import MasterInterface, WorkerRecord
 
 log = logging.getLogger(__name__)
 
-_MOST_REPORTED = 20
+_MAX_REPORTED_WORKERS = 20
 """How many refused or dropped workers are reported by name; further ones are only counted."""
-_MOST_EXCEPTIONS = 20
-_LONGEST_TRACEBACK = 10_000
+_MAX_EXCEPTIONS = 20
+_MAX_TRACEBACK_LENGTH = 10_000
 
 
 class Intake:
     """The master's `MessageHandler`: admits workers, and filters their messages before Locust sees them."""
 
-    def __init__(self, master: MasterOfIntake) -> None:
+    def __init__(self, master: MasterInterface) -> None:
         self._master = master
         self._refused: set[str] = set()
         """Connections of workers with another version."""
-        self._expelled: set[str] = set()
+        self._expelled_connections: set[str] = set()
         """Connections that sent something no worker sends."""
-        self.turned_away = 0
+        self.refused_connections = 0
         """Number of connections without the token."""
-        self.dropped = 0
+        self.dropped_messages = 0
         """Number of invalid messages from connections that had not joined."""
 
     # -- refused connections and invalid messages
 
     def on_refused(self) -> None:
-        self.turned_away += 1
-        if self.turned_away == 1:
+        self.refused_connections += 1
+        if self.refused_connections == 1:
             self._master.report(
                 f"a connection to {self._master.address} without the workers' token was refused; further ones are "
                 "only counted"
@@ -52,40 +52,40 @@ class Intake:
     def has_joined(self, client_id: str) -> bool:
         return client_id in self._master.workers
 
-    def on_bad(self, client_id: str | None, why: str) -> None:
+    def on_invalid(self, client_id: str | None, why: str) -> None:
         worker = self._master.workers.get(client_id or "")
         if worker is not None:
             self.expel(worker, why)
             return
-        if client_id in self._expelled:
+        if client_id in self._expelled_connections:
             return
-        self.dropped += 1
-        if self.dropped == 1:
+        self.dropped_messages += 1
+        if self.dropped_messages == 1:
             self._master.report(
-                f"a message at {self._master.address} was dropped: {plain(why)}; further ones are only counted"
+                f"a message at {self._master.address} was dropped: {sanitize_text(why)}; further ones are only counted"
             )
 
     def expel(self, worker: WorkerRecord, why: str) -> None:
-        self._expelled.add(worker.id)
-        reported = len(self._expelled) <= _MOST_REPORTED
-        self._master.lose(
-            worker, f"{worker.name} sent an invalid message ({plain(why)}) and was dropped", reported=reported
+        self._expelled_connections.add(worker.id)
+        reported = len(self._expelled_connections) <= _MAX_REPORTED_WORKERS
+        self._master.drop_worker(
+            worker, f"{worker.name} sent an invalid message ({sanitize_text(why)}) and was dropped", reported=reported
         )
 
     # -- what is
 
     def on_message(self, client_id: str, msg: Any) -> bool:
         """Handle a message; return False to leave it to Locust."""
-        if msg.type == Kind.HELLO:
+        if msg.type == MessageKind.HELLO:
             self._on_hello(client_id, msg.data)
             return True
         worker = self._master.workers.get(client_id)
         if worker is None:
             return True  # never introduced itself, or was dropped
         worker.last_message_at = now()
-        worker.messages += 1
+        worker.message_count += 1
         try:
-            if worker.floods:
+            if worker.is_flooding:
                 raise Implausible("too many messages")
             return self._on_message(worker, msg)
         except Implausible as error:
@@ -95,11 +95,11 @@ class Intake:
     def _on_message(self, worker: WorkerRecord, msg: Any) -> bool:
         master = self._master
         match msg.type:
-            case Kind.MESSAGE:
-                self._on_ours(worker, msg.data)
+            case MessageKind.MESSAGE:
+                self._on_own_message(worker, msg.data)
                 return True
             case "quit":
-                master.lose(worker, f"{worker.name} has left")
+                master.drop_worker(worker, f"{worker.name} has left")
                 return True
             case "stats":
                 return master.run is None or not worker.in_run or not master.run.on_stats(worker, msg.data)
@@ -110,55 +110,55 @@ class Intake:
                 if worker.in_run and master.runner.state in (STATE_RUNNING, STATE_SPAWNING):
                     raise Implausible("the end of its users in the middle of a run")
             case "exception":
-                return not self._is_kept(msg.data)
+                return not self._admit_exception(msg.data)
         return False
 
-    def _on_ours(self, worker: WorkerRecord, message: messages.FromWorker) -> None:
+    def _on_own_message(self, worker: WorkerRecord, message: messages.FromWorker) -> None:
         master = self._master
-        if isinstance(message, ClockAsked):
-            master.send(worker, ClockAnswer(message.at, now()))
-        elif master.run is not None and worker.in_run and message.run == master.runs:
+        if isinstance(message, ClockRequest):
+            master.send(worker, ClockResponse(message.at, now()))
+        elif master.run is not None and worker.in_run and message.run == master.run_number:
             master.run.on_message(worker, message)
 
-    def _is_kept(self, exception: dict[str, str]) -> bool:
+    def _admit_exception(self, exception: dict[str, str]) -> bool:
         """Sanitize a user's exception in place, and return whether Locust's exceptions file has room for it."""
         for name in exception:
-            lines = exception[name][:_LONGEST_TRACEBACK].splitlines()
-            exception[name] = "\n".join(plain(line) for line in lines)
-        return len(self._master.runner.exceptions) < _MOST_EXCEPTIONS
+            lines = exception[name][:_MAX_TRACEBACK_LENGTH].splitlines()
+            exception[name] = "\n".join(sanitize_text(line) for line in lines)
+        return len(self._master.runner.exceptions) < _MAX_EXCEPTIONS
 
     # -- who may join
 
     def _on_hello(self, client_id: str, hello: Hello) -> None:
         master = self._master
-        if client_id in self._expelled:
+        if client_id in self._expelled_connections:
             return
-        ours = messages.identity()
+        ours = messages.version_info()
         if any(hello.get(name) != value for name, value in ours.items()):
             self._refuse(client_id, hello, ours)
             return
         known = master.workers.get(client_id)
         if known is None:
-            local = master.launched(hello.get("ticket", ""))
-            if local is None and master.remote_present >= master.plan.remote:
-                master.send_plainly(client_id, Kind.WAIT, "the master has all its workers")
+            local = master.local_worker_by_ticket(hello.get("ticket", ""))
+            if local is None and master.remote_worker_count >= master.plan.remote:
+                master.send_locust_message(client_id, MessageKind.WAIT, "the master has all its workers")
                 return
-            name = self._free_name(hello.get("name", ""))
+            name = self._unique_name(hello.get("name", ""))
             known = master.workers[client_id] = WorkerRecord(client_id, name, local, now(), now())
         if master.run is not None and not known.in_run:
-            master.send_plainly(client_id, Kind.WAIT, "the master is in the middle of a run")
+            master.send_locust_message(client_id, MessageKind.WAIT, "the master is in the middle of a run")
 
     def _refuse(self, client_id: str, hello: Hello, ours: dict[str, Any]) -> None:
         theirs: dict[str, Any] = {**hello}
-        their_version, our_version = messages.version_words(theirs, ours), messages.version_words(ours, theirs)
+        their_version, our_version = messages.format_version(theirs, ours), messages.format_version(ours, theirs)
         sentence = f"the master runs confman-tui {our_version}, and this is {their_version}"
-        self._master.send_plainly(client_id, Kind.REFUSED, sentence)
-        if client_id not in self._refused and len(self._refused) < _MOST_REPORTED:
+        self._master.send_locust_message(client_id, MessageKind.REFUSED, sentence)
+        if client_id not in self._refused and len(self._refused) < _MAX_REPORTED_WORKERS:
             self._refused.add(client_id)
-            who = plain(hello.get("name") or "a worker", 60)
+            who = sanitize_text(hello.get("name") or "a worker", 60)
             self._master.report(f"{who} was refused: it runs confman-tui {their_version}, and this is {our_version}")
 
-    def _free_name(self, wanted: str) -> str:
+    def _unique_name(self, wanted: str) -> str:
         taken = {worker.name for worker in self._master.workers.values()}
         letters = (letter if letter.isalnum() or letter in "._-" else "-" for letter in wanted[:60])
         wanted = "".join(letters).lstrip("._-") or "worker"

@@ -16,15 +16,15 @@ import gevent
 from confman_tui.core import paths
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.processes import exists
-from confman_tui.load.workers.clock_offset import anchor
-from confman_tui.load.workers.plan import WorkerError, WorkerOptions
+from confman_tui.load.workers.clock_offset import clock_anchor
+from confman_tui.load.workers.plan import WorkerConfig, WorkerError
 
-MODULE = "confman_tui.load.workers.local_worker"
-CONNECT_S = 20.0
-END_S = 2.0
+WORKER_MODULE = "confman_tui.load.workers.local_worker"
+CONNECT_TIMEOUT_S = 20.0
+EXIT_TIMEOUT_S = 2.0
 """How long a worker may take to end before it is killed."""
-_TURN_S = 0.005
-_LONGEST_LINE = 200
+_EXIT_POLL_S = 0.005
+_MAX_LINE_LENGTH = 200
 
 
 @dataclass
@@ -41,24 +41,24 @@ class LocalWorker:
     def pid(self) -> int:
         return self.process.pid
 
-    def ended(self) -> str:
+    def describe_exit(self) -> str:
         """Return how the process ended, with the last line of its log unless a signal ended it; empty while it runs."""
         code = self.process.poll()
         if code is None:
             return ""
         if code < 0:
             return f"ended by signal {-code}"
-        words = self._last_words()
-        return f"ended with code {code}{': ' + words if words else ''}"
+        line = self._last_log_line()
+        return f"ended with code {code}{': ' + line if line else ''}"
 
-    def _last_words(self) -> str:
+    def _last_log_line(self) -> str:
         try:
             text = self.log.read_text(encoding="utf-8", errors="replace")
         except OSError:
             return ""
         lines = [line.strip() for line in text.splitlines() if line.strip()]
         words = "".join(letter for letter in lines[-1] if letter.isprintable()) if lines else ""
-        return words[:_LONGEST_LINE]
+        return words[:_MAX_LINE_LENGTH]
 
 
 class Launcher:
@@ -69,7 +69,7 @@ class Launcher:
         self._token = token
         self._folder: Path | None = None
         self._started = 0
-        self._all_well = True
+        self._all_exited_cleanly = True
         self.alive: dict[int, LocalWorker] = {}
         """Workers by process ID; those that have ended stay until `reap`."""
 
@@ -78,42 +78,42 @@ class Launcher:
         self._started += 1
         name = f"worker-{self._started}"
         try:
-            log = self._made_folder() / f"{name}.log"
+            log = self._ensure_log_folder() / f"{name}.log"
             with log.open("wb") as output:
-                process = start(MODULE, str(log), output=output.fileno())
+                process = start(WORKER_MODULE, str(log), output=output.fileno())
         except OSError as error:
             raise WorkerError(f"{name} can't be started: {error.strerror or error}") from None
         worker = LocalWorker(name, process, log, secrets.token_hex(16))
         self.alive[process.pid] = worker
         host, port = self._address
         with contextlib.suppress(OSError):  # it has already ended, which the wait for it will notice
-            process.send(WorkerOptions(host, port, name, CONNECT_S, self._token, anchor(), worker.ticket))
+            process.send(WorkerConfig(host, port, name, CONNECT_TIMEOUT_S, self._token, clock_anchor(), worker.ticket))
         return worker
 
-    def _made_folder(self) -> Path:
+    def _ensure_log_folder(self) -> Path:
         if self._folder is None:
-            state = paths.needed_folder(paths.state_dir())
-            _sweep(state)
+            state = paths.writable_folder_or_fallback(paths.state_dir())
+            _remove_stale_logs(state)
             self._folder = paths.ensure_folder(state / f"workers-{os.getpid()}-{time.monotonic_ns():x}")
         return self._folder
 
     def reap(self, worker: LocalWorker) -> None:
         """Forget a worker that failed, and end it if it still runs. Its log is not removed."""
-        self._all_well = False
+        self._all_exited_cleanly = False
         self._remove(worker)
 
     def end_all(self) -> None:
         """Wait for the workers that were asked to end, kill those that don't, and remove the logs if all went well. The
         hub runs meanwhile, so that the requests to end are sent."""
-        until = time.monotonic() + END_S
+        until = time.monotonic() + EXIT_TIMEOUT_S
         for worker in list(self.alive.values()):
             # closing its standard input would end it too, but without time to leave properly
             while worker.process.poll() is None and time.monotonic() < until:
-                gevent.sleep(_TURN_S)
-            self._all_well = self._all_well and worker.process.returncode == 0
+                gevent.sleep(_EXIT_POLL_S)
+            self._all_exited_cleanly = self._all_exited_cleanly and worker.process.returncode == 0
             self._remove(worker)
         folder, self._folder = self._folder, None
-        if folder is not None and self._all_well:
+        if folder is not None and self._all_exited_cleanly:
             shutil.rmtree(folder, ignore_errors=True)
 
     def _remove(self, worker: LocalWorker) -> None:
@@ -121,7 +121,7 @@ class Launcher:
         worker.process.end(0.0)
 
 
-def _sweep(state: Path) -> None:
+def _remove_stale_logs(state: Path) -> None:
     with contextlib.suppress(OSError):
         for folder in state.glob("workers-*"):
             match = re.fullmatch(r"workers-(\d+)-[0-9a-f]+", folder.name)

@@ -13,7 +13,7 @@ from typing import Any
 from gevent import socket as green
 
 _BACKLOG = 128
-_LONGEST_FOLDER = 80
+_MAX_FOLDER_LENGTH = 80
 """A Unix socket's path may have about a hundred characters."""
 
 
@@ -41,14 +41,14 @@ def listen(host: str, port: int) -> list[socket.socket]:
     return listeners
 
 
-def private_pair() -> tuple[socket.socket, Any, str]:
+def private_socket_pair() -> tuple[socket.socket, Any, str]:
     """Return a listening Unix socket, a gevent socket connected to it, and its address in libzmq's form.
 
     Nobody else can connect: only this user can read its folder, which is removed before this returns. Raises OSError if
     no file descriptor is left, or no temporary folder is writable.
     """
     with contextlib.ExitStack() as undo:
-        folder = Path(tempfile.mkdtemp(dir=None if len(tempfile.gettempdir()) <= _LONGEST_FOLDER else "/tmp"))
+        folder = Path(tempfile.mkdtemp(dir=None if len(tempfile.gettempdir()) <= _MAX_FOLDER_LENGTH else "/tmp"))
         name = str(folder / "s")
         try:
             listener = undo.enter_context(socket.socket(socket.AF_UNIX, socket.SOCK_STREAM))

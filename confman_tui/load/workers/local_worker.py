@@ -15,32 +15,32 @@ from pathlib import Path
 
 from confman_tui.core.child_process.inside import EXIT_ORPHANED, STDIN, end_with_program
 from confman_tui.core.child_process.pipes import receive
-from confman_tui.load.workers.plan import NoMasterError, WorkerOptions
+from confman_tui.load.workers.plan import NoMasterError, WorkerConfig
 
 
 def main() -> int:
     (log,) = end_with_program()
     try:
-        options = receive(STDIN, WorkerOptions)
+        options = receive(STDIN, WorkerConfig)
     except EOFError:
         return EXIT_ORPHANED
     # on its own thread, since the hub may be busy with the load
-    threading.Thread(target=_end_with_input, args=(Path(log),), name="end-with-input", daemon=True).start()
+    threading.Thread(target=_exit_when_stdin_closes, args=(Path(log),), name="end-with-input", daemon=True).start()
     logging.basicConfig(level=logging.WARNING, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
-    from confman_tui.load.locust_setup import prepare
+    from confman_tui.load.locust_setup import prepare_locust
 
-    prepare()
-    from confman_tui.load.workers.worker import work
+    prepare_locust()
+    from confman_tui.load.workers.worker import serve_master
 
     try:
-        work(options)
+        serve_master(options)
     except NoMasterError as error:
         sys.stderr.write(f"{error}\n")
         return error.exit_code
     return 0
 
 
-def _end_with_input(log: Path) -> None:
+def _exit_when_stdin_closes(log: Path) -> None:
     with contextlib.suppress(OSError):
         while os.read(STDIN, 64):
             pass

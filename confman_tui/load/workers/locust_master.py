@@ -17,7 +17,7 @@ from confman_tui.load.workers.sockets import MasterSocket
 log = logging.getLogger(__name__)
 
 
-class MessageTaker(Protocol):
+class MessageHandler(Protocol):
     """Sees the master's incoming messages before Locust does."""
 
     def on_message(self, client_id: str, msg: Any) -> bool:
@@ -25,39 +25,39 @@ class MessageTaker(Protocol):
 
     def has_joined(self, client_id: str) -> bool: ...
 
-    def on_bad(self, client_id: str | None, why: str) -> None: ...
+    def on_invalid(self, client_id: str | None, why: str) -> None: ...
 
     def on_refused(self) -> None: ...
 
 
 class _MasterRunner(MasterRunner):
-    def __init__(self, environment: Any, host: str, port: int, token: str, taker: MessageTaker) -> None:
-        self._taker = taker
-        self._listen: Callable[[str, int], MasterSocket] = lambda at, port: MasterSocket(
-            at, port, token, taker.on_refused, taker.on_bad, taker.has_joined
+    def __init__(self, environment: Any, host: str, port: int, token: str, handler: MessageHandler) -> None:
+        self._handler = handler
+        self._make_socket: Callable[[str, int], MasterSocket] = lambda at, port: MasterSocket(
+            at, port, token, handler.on_refused, handler.on_invalid, handler.has_joined
         )
-        with locust_hacks.sockets(server=self._listen):
+        with locust_hacks.replaced_sockets(server=self._make_socket):
             super().__init__(environment, host, port)
 
     def reset_connection(self) -> None:
-        with locust_hacks.sockets(server=self._listen):
+        with locust_hacks.replaced_sockets(server=self._make_socket):
             super().reset_connection()
 
     def handle_message(self, client_id: str, msg: Any) -> None:
         try:
-            if not self._taker.on_message(client_id, msg):
+            if not self._handler.on_message(client_id, msg):
                 super().handle_message(client_id, msg)
         except Exception as error:
             log.exception("a message of kind %r from %r was left out", msg.type, client_id)
-            self._taker.on_bad(client_id, f"'{msg.type}' can't be taken: {type(error).__name__}")
+            self._handler.on_invalid(client_id, f"'{msg.type}' can't be taken: {type(error).__name__}")
 
 
-def listen(environment: Any, host: str, port: int, token: str, taker: MessageTaker) -> Any:
+def start_master_runner(environment: Any, host: str, port: int, token: str, handler: MessageHandler) -> Any:
     """Return a `MasterRunner` that listens for workers with the token. Raises WorkerError if it can't listen."""
     try:
         if host != "*":
             socket.getaddrinfo(host, port, proto=socket.IPPROTO_TCP)
-        return _MasterRunner(environment, host, port, token, taker)
+        return _MasterRunner(environment, host, port, token, handler)
     except OSError as error:
         reason = error.strerror or str(error)
     except (RPCError, SystemExit) as error:
@@ -67,7 +67,7 @@ def listen(environment: Any, host: str, port: int, token: str, taker: MessageTak
     raise WorkerError(f"can't listen for workers on {host}:{port}: {reason}")
 
 
-def in_order_of_users(client_ids: Iterable[str]) -> list[str]:
+def in_dispatch_order(client_ids: Iterable[str]) -> list[str]:
     """Sort workers in the order in which Locust's dispatcher assigns users to them: machines take turns."""
     of_host: dict[str, int] = {}
     order: dict[str, tuple[int, str]] = {}

@@ -22,11 +22,11 @@ from locust.runners import STATE_INIT, STATE_MISSING
 
 from confman_tui.core.clock import now
 from confman_tui.load import locust_hacks
-from confman_tui.load.run import GRACE_S, LONGEST_REQUEST_S, USER_CLASSES
+from confman_tui.load.run import LONGEST_REQUEST_S, STOP_GRACE_S, USER_CLASSES
 from confman_tui.load.workers import locust_master, messages
 from confman_tui.load.workers.intake import Intake
 from confman_tui.load.workers.launcher import Launcher, LocalWorker
-from confman_tui.load.workers.messages import FromMaster, Kind
+from confman_tui.load.workers.messages import FromMaster, MessageKind
 from confman_tui.load.workers.plan import WaitProgress, WorkerError, WorkerPlan
 from confman_tui.load.workers.worker_record import RunListener, WorkerRecord
 from confman_tui.settings import worker_token
@@ -34,12 +34,12 @@ from confman_tui.settings.values import host_port
 
 log = logging.getLogger(__name__)
 
-START_S = 20.0
+START_TIMEOUT_S = 20.0
 """How long a local worker may take to start, even on a busy machine."""
-WATCH_S = 0.1
+CHECK_EVERY_S = 0.1
 LATE_S = 2.0
 """A worker that sends nothing for this long during a run is reported as late."""
-_BACK_S = 3.0
+_READY_AGAIN_TIMEOUT_S = 3.0
 """How long workers may take to be ready again after a run."""
 
 
@@ -54,24 +54,24 @@ class Master:
         self.run: RunListener | None = None
         self._cancelled = False
         self._closed = False
-        self.runs = 0
+        self.run_number = 0
         """The number of the latest run; each message about a run carries it."""
         self.environment: Any = Environment(
             user_classes=list(USER_CLASSES),
             host="http://confman.invalid",
             events=Events(),  # type: ignore[no-untyped-call]
-            stop_timeout=LONGEST_REQUEST_S + GRACE_S,
+            stop_timeout=LONGEST_REQUEST_S + STOP_GRACE_S,
         )
         host, port = plan.bind
-        token = plan.token or worker_token.of_this_program()
+        token = plan.token or worker_token.generated_token()
         self.intake = Intake(self)
-        self.runner: Any = locust_master.listen(self.environment, host, port, token, self.intake)
+        self.runner: Any = locust_master.start_master_runner(self.environment, host, port, token, self.intake)
         self.environment.runner = self.runner
         everywhere = host in ("*", "0.0.0.0", "::")
         self.address = host_port(socket.gethostname() if everywhere else host, self.runner.server.port)
         local_host = "::1" if host == "::" else "127.0.0.1" if everywhere else host
         self._launcher = Launcher((local_host, self.runner.server.port), token)
-        self._watcher = gevent.spawn(self._watch)
+        self._watcher = gevent.spawn(self._monitor_workers)
 
     # -- the wait for workers
 
@@ -85,22 +85,22 @@ class Master:
         started = [self._launcher.start() for _ in range(wanted_local)]
         began = now()
         while True:
-            ready = self.ready()
+            ready = self.ready_workers()
             local = sum(worker.local is not None for worker in ready)
             remote = len(ready) - local
             if local >= plan.local and remote >= plan.remote:
                 return
             if self._cancelled:
-                self._discard(started)
+                self._reap_unjoined(started)
                 raise WorkerError("stopped while waiting for workers")
-            self._look_for_failures(started)
-            limit = plan.wait_s if local >= plan.local else START_S
+            self._raise_if_start_failed(started)
+            limit = plan.wait_s if local >= plan.local else START_TIMEOUT_S
             left = limit - (now() - began)
             if left <= 0:
-                self._discard(started)
+                self._reap_unjoined(started)
                 if local < plan.local:
                     raise WorkerError(f"{plan.local - local} of {plan.local} workers did not start within {limit:g} s")
-                away = self.intake.turned_away
+                away = self.intake.refused_connections
                 raise WorkerError(
                     f"{remote} of {plan.remote} remote workers joined at {self.address} within {limit:g} s"
                     + (f"; {away} connections did not have the token" if away else "")
@@ -108,7 +108,7 @@ class Master:
             on_wait(WaitProgress(local + min(remote, plan.remote), plan.size, self.address, left))
             gevent.sleep(0.02)
 
-    def ready(self) -> list[WorkerRecord]:
+    def ready_workers(self) -> list[WorkerRecord]:
         """Return the workers that can take a plan now, in the order in which Locust assigns users."""
         clients = self.runner.clients
         free = (
@@ -116,47 +116,47 @@ class Master:
             for worker in self.workers.values()
             if worker.id in clients and clients[worker.id].state == STATE_INIT and not worker.in_run
         )
-        return [self.workers[client_id] for client_id in locust_master.in_order_of_users(free)]
+        return [self.workers[client_id] for client_id in locust_master.in_dispatch_order(free)]
 
     @property
-    def complete(self) -> bool:
-        ready = self.ready()
+    def has_all_workers(self) -> bool:
+        ready = self.ready_workers()
         local = sum(worker.local is not None for worker in ready)
         return local >= self.plan.local and len(ready) - local >= self.plan.remote
 
-    def cancel(self) -> None:
+    def cancel_wait(self) -> None:
         """Make `wait_for_workers` fail, now or as soon as it is called, until `reset_cancel`."""
         self._cancelled = True
 
-    def allow(self) -> None:
+    def reset_cancel(self) -> None:
         self._cancelled = False
 
-    def _discard(self, started: list[LocalWorker]) -> None:
+    def _reap_unjoined(self, started: list[LocalWorker]) -> None:
         joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
         for local in started:
             if local.pid not in joined and local.pid in self._launcher.alive:
                 self._launcher.reap(local)
 
-    def _look_for_failures(self, started: list[LocalWorker]) -> None:
+    def _raise_if_start_failed(self, started: list[LocalWorker]) -> None:
         for local in started:
-            how = local.ended()
+            how = local.describe_exit()
             if how and local.pid in self._launcher.alive:
                 self._launcher.reap(local)
-                self._discard(started)
+                self._reap_unjoined(started)
                 raise WorkerError(f"{local.name} can't be started: it {how}")
 
     # -- runs
 
-    def begin(self, run: RunListener) -> list[WorkerRecord]:
+    def begin_run(self, run: RunListener) -> list[WorkerRecord]:
         """Return the workers that take part, and pass their reports to ``run`` until `end_run`. Raises WorkerError if
         none."""
-        until = now() + _BACK_S
-        while len(self.ready()) < len(self.workers) and now() < until:
+        until = now() + _READY_AGAIN_TIMEOUT_S
+        while len(self.ready_workers()) < len(self.workers) and now() < until:
             gevent.sleep(0.01)
-        workers = self.ready()
+        workers = self.ready_workers()
         if not workers:
             raise WorkerError("no worker is left to generate load")
-        self.runs += 1
+        self.run_number += 1
         self.run = run
         for worker in workers:
             worker.in_run, worker.prepared, worker.late, worker.drained = True, False, False, None
@@ -164,7 +164,7 @@ class Master:
             worker.pulse = None
         return workers
 
-    def end(self) -> None:
+    def end_run(self) -> None:
         self.run = None
         for worker in self.workers.values():
             worker.in_run = False
@@ -174,12 +174,12 @@ class Master:
                 self._launcher.reap(local)  # it was given up while its process still runs
 
     def send(self, worker: WorkerRecord, message: FromMaster) -> None:
-        self.send_plainly(worker.id, Kind.MESSAGE, messages.encode(message))
+        self.send_locust_message(worker.id, MessageKind.MESSAGE, messages.encode(message))
 
-    def send_plainly(self, client_id: str, kind: str, data: Any) -> None:
+    def send_locust_message(self, client_id: str, kind: str, data: Any) -> None:
         self.runner.server.send_to_client(Message(kind, data, client_id))  # type: ignore[no-untyped-call]
 
-    def lose(self, worker: WorkerRecord, sentence: str, *, reported: bool = True) -> None:
+    def drop_worker(self, worker: WorkerRecord, sentence: str, *, reported: bool = True) -> None:
         """Remove a worker and tell it to quit; with ``reported``, report ``sentence`` as the reason."""
         self.workers.pop(worker.id, None)
         node = self.runner.clients.get(worker.id)
@@ -191,7 +191,7 @@ class Master:
                 dispatcher.remove_worker(node)
         # if it comes back, runs no longer wait for it
         with contextlib.suppress(RPCError):
-            self.send_plainly(worker.id, "quit", None)
+            self.send_locust_message(worker.id, "quit", None)
         if self._closed:
             return
         if reported:
@@ -210,7 +210,7 @@ class Master:
         if not self._closed:
             self._on_trouble(sentence)
 
-    def launched(self, ticket: str) -> LocalWorker | None:
+    def local_worker_by_ticket(self, ticket: str) -> LocalWorker | None:
         joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
         return next(
             (
@@ -222,29 +222,29 @@ class Master:
         )
 
     @property
-    def remote_present(self) -> int:
+    def remote_worker_count(self) -> int:
         return sum(worker.local is None for worker in self.workers.values())
 
-    def _watch(self) -> None:
+    def _monitor_workers(self) -> None:
         then = now()
         while True:
-            gevent.sleep(WATCH_S)
+            gevent.sleep(CHECK_EVERY_S)
             at = now()
-            delayed, then = at - then > 2 * WATCH_S, at
+            delayed, then = at - then > 2 * CHECK_EVERY_S, at
             if delayed:
                 continue  # this thread was held up: first read what the workers sent meanwhile
             for worker in list(self.workers.values()):
-                self._look_at(worker, at)
+                self._check_worker(worker, at)
 
-    def _look_at(self, worker: WorkerRecord, at: float) -> None:
-        how = worker.local.ended() if worker.local is not None else ""
+    def _check_worker(self, worker: WorkerRecord, at: float) -> None:
+        how = worker.local.describe_exit() if worker.local is not None else ""
         if how and worker.local is not None:
             self._launcher.reap(worker.local)
-            self.lose(worker, f"{worker.name} {how}")
+            self.drop_worker(worker, f"{worker.name} {how}")
             return
         node = self.runner.clients.get(worker.id)
         if node is not None and node.state == STATE_MISSING:
-            self.lose(worker, f"{worker.name} has missed its heartbeats and was dropped")
+            self.drop_worker(worker, f"{worker.name} has missed its heartbeats and was dropped")
         elif worker.in_run and not worker.late and worker.drained is None and at - worker.last_message_at > LATE_S:
             worker.late = True
             self.trouble(worker, f"{worker.name} is late: it has sent nothing for {at - worker.last_message_at:.1f} s")
@@ -259,19 +259,19 @@ class Master:
         runner = self.runner
         for worker in list(self.workers.values()):
             with contextlib.suppress(RPCError):
-                self.send_plainly(worker.id, "quit", None)
+                self.send_locust_message(worker.id, "quit", None)
         self._launcher.end_all()
         runner.greenlet.kill(block=True)
         runner.server.close(linger=200)
         self.environment.runner = None
-        if self.intake.turned_away or self.intake.dropped:
+        if self.intake.refused_connections or self.intake.dropped_messages:
             log.warning(
                 "%d connections without the token were turned away at %s, %d messages were dropped",
-                *(self.intake.turned_away, self.address, self.intake.dropped),
+                *(self.intake.refused_connections, self.address, self.intake.dropped_messages),
             )
 
 
-def waited(seconds: float, condition: Callable[[], bool]) -> bool:
+def wait_until(seconds: float, condition: Callable[[], bool]) -> bool:
     """Yield to the hub until the condition holds; return False if it does not within ``seconds``."""
     until = time.monotonic() + seconds
     while not condition():

@@ -15,10 +15,10 @@ from gevent.event import Event
 
 from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
-from confman_tui.load.entries import take_token
+from confman_tui.load.entries import new_key_token
 from confman_tui.load.locust_csv import CsvFiles
 from confman_tui.load.run import (
-    GRACE_S,
+    STOP_GRACE_S,
     TICK_S,
     EngineDefect,
     longest_request_s,
@@ -28,34 +28,34 @@ from confman_tui.load.run import (
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.load.totals import RunTotals
-from confman_tui.load.undisturbed import undisturbed
+from confman_tui.load.undisturbed import tuned_gil_and_gc
 from confman_tui.load.workers.envelope import Stats
-from confman_tui.load.workers.master import Master, waited
-from confman_tui.load.workers.merged_seconds import MergedSeconds
+from confman_tui.load.workers.master import Master, wait_until
+from confman_tui.load.workers.merged_seconds import SampleEmitter
 from confman_tui.load.workers.messages import (
     BeginRun,
-    Drained,
     EndRun,
-    OfRun,
     PlanTaken,
     PrepareRun,
     Pulse,
     RunBroken,
+    RunMessage,
     SecondCounted,
     TroubleSeen,
     UseRate,
     UseTargets,
+    WorkerDrained,
     WritesReported,
-    plain,
+    sanitize_text,
 )
 from confman_tui.load.workers.plan import WorkerError, WorkerShare
-from confman_tui.load.workers.plausible import ReportsOfWorker
+from confman_tui.load.workers.plausible import WorkerReportChecker
 from confman_tui.load.workers.worker_record import WorkerRecord
 
-PREPARE_S = 10.0
-REPORT_S = 2.0
-STOP_S = 5.0
-_MOST_TROUBLES = 50
+PREPARE_TIMEOUT_S = 10.0
+FINAL_REPORT_TIMEOUT_S = 2.0
+STOP_USERS_TIMEOUT_S = 5.0
+_MAX_PROBLEMS = 50
 
 
 class DistributedRun:
@@ -75,18 +75,18 @@ class DistributedRun:
         self._observer = observer
         self._report_trouble: Callable[[str], None] = getattr(observer, "trouble", lambda what: None)
         self._master = master
-        master.allow()
+        master.reset_cancel()
         self._workers: list[WorkerRecord] = []
-        self._broken = ""
+        self._worker_defect = ""
         """The first error in a worker's own code; empty without any."""
-        self._reports: dict[str, ReportsOfWorker] = {}
+        self._checkers: dict[str, WorkerReportChecker] = {}
         self._end = Event()
         self._stopped_early = False
-        self._end_run = EndRun()
+        self._end_message = EndRun()
         self._stopping = False
-        self._defect: BaseException | None = None
-        self._troubles: list[str] = []
-        self._seconds: MergedSeconds | None = None
+        self._fatal_error: BaseException | None = None
+        self._problems: list[str] = []
+        self._emitter: SampleEmitter | None = None
         self.began: float | None = None
         """The start time that was sent to the workers; None before. Read by other threads."""
 
@@ -101,17 +101,17 @@ class DistributedRun:
 
     def stop(self, within_s: float | None = None) -> None:
         self._stopped_early = True
-        self._end_run = EndRun(within_s)
-        self._master.cancel()
+        self._end_message = EndRun(within_s)
+        self._master.cancel_wait()
         self._end.set()
         if self._stopping:
             # workers that are already waiting for their last requests now wait no longer than this
             for worker in self._workers:
-                self._master.send(worker, self._end_run)
+                self._master.send(worker, self._end_message)
 
     def set_rate(self, rate: float) -> None:
-        for worker, users in zip(self._workers, self._users_of(self._workers), strict=True):
-            self._master.send(worker, UseRate(self._part(rate, users)))
+        for worker, users in zip(self._workers, self._users_per_worker(self._workers), strict=True):
+            self._master.send(worker, UseRate(self._rate_share(rate, users)))
 
     def set_targets(self, targets: Targets) -> None:
         for worker in self._workers:
@@ -119,54 +119,54 @@ class DistributedRun:
 
     # -- RunListener
 
-    def on_message(self, worker: WorkerRecord, message: OfRun) -> None:
-        reports, seconds, nodes = self._reports.get(worker.id), self._seconds, self._board.current.nodes
+    def on_message(self, worker: WorkerRecord, message: RunMessage) -> None:
+        checker, seconds, nodes = self._checkers.get(worker.id), self._emitter, self._board.current.nodes
         match message:
-            case SecondCounted() if seconds is not None and reports is not None:
-                reports.second(message, seconds.started, now(), nodes)
+            case SecondCounted() if seconds is not None and checker is not None:
+                checker.check_second(message, seconds.started, now(), nodes)
                 seconds.add(worker.name, message.number, message.counts, last=message.last)
-                seconds.pass_on_due()
-            case WritesReported() if self._observer is not None and seconds is not None and reports is not None:
-                reports.writes(message, seconds.started, now(), nodes)
+                seconds.emit_complete()
+            case WritesReported() if self._observer is not None and seconds is not None and checker is not None:
+                checker.check_writes(message, seconds.started, now(), nodes)
                 message.replay(self._observer)
             case Pulse(oldest_s=oldest_s):
                 worker.pulse = message
-                if self._seconds is not None and oldest_s > self._seconds.totals.late_s:
+                if self._emitter is not None and oldest_s > self._emitter.totals.stall_threshold_s:
                     self._report_trouble("a request is stalled")
             case TroubleSeen(what=what):
-                self._report_trouble(plain(what, 80))
+                self._report_trouble(sanitize_text(what, 80))
             case PlanTaken():
                 worker.prepared = True
-            case Drained() if worker.drained is None:
+            case WorkerDrained() if worker.drained is None:
                 worker.drained = message
-                if self._seconds is not None:
-                    self._seconds.leave(worker.name)
-                    self._seconds.pass_on_due()
+                if self._emitter is not None:
+                    self._emitter.leave(worker.name)
+                    self._emitter.emit_complete()
             case RunBroken(error=error, defect=defect):
                 # this affects one worker only: the others may be all right
-                sentence = f"{worker.name}: {plain(error)}"
-                self._broken = self._broken or (sentence if defect else "")
-                self._master.lose(worker, sentence)
+                sentence = f"{worker.name}: {sanitize_text(error)}"
+                self._worker_defect = self._worker_defect or (sentence if defect else "")
+                self._master.drop_worker(worker, sentence)
 
     def on_stats(self, worker: WorkerRecord, report: Stats) -> bool:
-        reports = self._reports.get(worker.id)
-        if reports is not None:
-            reports.stats(report, now() - self._seconds.started if self._seconds is not None else 0.0)
+        checker = self._checkers.get(worker.id)
+        if checker is not None:
+            checker.stats(report, now() - self._emitter.started if self._emitter is not None else 0.0)
             for error in report["errors"].values():
-                error["error"] = plain(error["error"])
-        return reports is not None
+                error["error"] = sanitize_text(error["error"])
+        return checker is not None
 
     def on_lost(self, worker: WorkerRecord) -> None:
         if worker in self._workers:
             self._workers.remove(worker)
-        if self._seconds is not None:
-            self._seconds.leave(worker.name)
+        if self._emitter is not None:
+            self._emitter.leave(worker.name)
         if not self._workers:
             self._end.set()
 
     def on_trouble(self, sentence: str) -> None:
-        if len(self._troubles) < _MOST_TROUBLES:
-            self._troubles.append(sentence)
+        if len(self._problems) < _MAX_PROBLEMS:
+            self._problems.append(sentence)
 
     # -- the run
 
@@ -177,10 +177,10 @@ class DistributedRun:
         environment, runner = master.environment, master.runner
         chosen = user_class(plan.write_share)
         environment.user_classes = [chosen]
-        environment.stop_timeout = longest_request_s(plan) + GRACE_S
-        if not master.complete:
+        environment.stop_timeout = longest_request_s(plan) + STOP_GRACE_S
+        if not master.has_all_workers:
             master.wait_for_workers(lambda waiting: None)
-        self._workers = master.begin(self)
+        self._workers = master.begin_run(self)
         runner.stats.clear_all()
         runner.exceptions = {}
         files = (
@@ -189,71 +189,77 @@ class DistributedRun:
             else None
         )
         helpers: list[Any] = []
-        with undisturbed():
+        with tuned_gil_and_gc():
             try:
                 if files is not None:
                     helpers.append(self._spawn(files.write_each_second))
                     gevent.sleep(0)
-                return self._drive(environment, runner, files, helpers)
+                return self._run_to_end(environment, runner, files, helpers)
             finally:
                 gevent.killall(helpers)
                 for worker in self._workers:
                     if worker.drained is None:
-                        master.send(worker, self._end_run)
+                        master.send(worker, self._end_message)
                 self._end_users(runner)
-                master.end()
+                master.end_run()
                 if files is not None:
                     files.discard()
 
     def _end_users(self, runner: Any) -> None:
         """Stop the users, and drop workers that take too long: Locust would wait a minute for them."""
         stopping = gevent.spawn(runner.stop)
-        stopping.join(STOP_S)
+        stopping.join(STOP_USERS_TIMEOUT_S)
         if not stopping.ready():
             for worker in list(self._workers):
                 node = runner.clients.get(worker.id)
                 if node is not None and node.user_count:
-                    self._master.lose(worker, f"{worker.name} did not end its users within {STOP_S:g} s")
+                    self._master.drop_worker(
+                        worker, f"{worker.name} did not end its users within {STOP_USERS_TIMEOUT_S:g} s"
+                    )
             stopping.join()
 
     def _prepare(self) -> None:
         plan, master, workers = self._plan, self._master, list(self._workers)
         first_user = 0
-        for index, (worker, users) in enumerate(zip(workers, self._users_of(workers), strict=True)):
-            part = replace(plan, rate=self._part(plan.rate, users)) if plan.rate is not None else plan
-            share = WorkerShare(index, len(workers), first_user, take_token(plan.keys), worker.name)
+        for index, (worker, users) in enumerate(zip(workers, self._users_per_worker(workers), strict=True)):
+            part = replace(plan, rate=self._rate_share(plan.rate, users)) if plan.rate is not None else plan
+            share = WorkerShare(index, len(workers), first_user, new_key_token(plan.keys), worker.name)
             observed = self._observer is not None
-            self._reports[worker.id] = ReportsOfWorker(share, plan)
+            self._checkers[worker.id] = WorkerReportChecker(share, plan)
             local = worker.local is not None
-            master.send(worker, PrepareRun.of(master.runs, part, share, self._board.current, observed, local=local))
+            master.send(
+                worker, PrepareRun.of(master.run_number, part, share, self._board.current, observed, local=local)
+            )
             first_user += users
-        waited(PREPARE_S, lambda: self._defect is not None or all(worker.prepared for worker in self._workers))
+        wait_until(
+            PREPARE_TIMEOUT_S, lambda: self._fatal_error is not None or all(worker.prepared for worker in self._workers)
+        )
         for worker in list(self._workers):
             if not worker.prepared:
-                master.lose(worker, f"{worker.name} did not take the plan within {PREPARE_S:g} s")
-        self._raise_defect()
+                master.drop_worker(worker, f"{worker.name} did not take the plan within {PREPARE_TIMEOUT_S:g} s")
+        self._raise_fatal_error()
         if not self._workers:
-            raise WorkerError("no worker is left to generate load: " + "; ".join(self._troubles[:3]))
+            raise WorkerError("no worker is left to generate load: " + "; ".join(self._problems[:3]))
 
-    def _raise_defect(self) -> None:
+    def _raise_fatal_error(self) -> None:
         """Raise this process's fatal error, or else the workers' defect if no worker is left."""
-        if self._defect is not None:
-            raise self._defect
-        if self._broken and not self._workers:
-            raise EngineDefect(self._broken)
+        if self._fatal_error is not None:
+            raise self._fatal_error
+        if self._worker_defect and not self._workers:
+            raise EngineDefect(self._worker_defect)
 
-    def _users_of(self, workers: list[WorkerRecord]) -> list[int]:
+    def _users_per_worker(self, workers: list[WorkerRecord]) -> list[int]:
         users, count = self._plan.users, len(workers)
         return [users // count + (index < users % count) for index in range(count)]
 
-    def _part(self, rate: float, users: int) -> float:
+    def _rate_share(self, rate: float, users: int) -> float:
         return rate * users / max(self._plan.users, 1)
 
-    def _drive(self, environment: Any, runner: Any, files: CsvFiles | None, helpers: list[Any]) -> RunOutcome:
+    def _run_to_end(self, environment: Any, runner: Any, files: CsvFiles | None, helpers: list[Any]) -> RunOutcome:
         plan, master = self._plan, self._master
         self._prepare()
         started = now()
-        seconds = self._seconds = MergedSeconds(started, plan.warmup_s, self._on_sample, self._fail)
+        seconds = self._emitter = SampleEmitter(started, plan.warmup_s, self._on_sample, self._fail)
         for worker in self._workers:
             seconds.join(worker.name)
             master.send(worker, BeginRun(started))
@@ -270,43 +276,46 @@ class DistributedRun:
         early = self._end.is_set()
         for worker in self._workers:
             if early:
-                master.send(worker, self._end_run)
-        drain_s = longest_request_s(plan) + GRACE_S + REPORT_S
-        waited(drain_s, lambda: self._defect is not None or all(worker.drained is not None for worker in self._workers))
+                master.send(worker, self._end_message)
+        drain_s = longest_request_s(plan) + STOP_GRACE_S + FINAL_REPORT_TIMEOUT_S
+        wait_until(
+            drain_s,
+            lambda: self._fatal_error is not None or all(worker.drained is not None for worker in self._workers),
+        )
         for worker in list(self._workers):
-            if worker.drained is None and self._defect is None:
-                master.lose(worker, f"{worker.name} did not report the end of its requests within {drain_s:g} s")
+            if worker.drained is None and self._fatal_error is None:
+                master.drop_worker(worker, f"{worker.name} did not report the end of its requests within {drain_s:g} s")
         gevent.sleep(0)
         gevent.kill(ticking)
-        self._raise_defect()
+        self._raise_fatal_error()
         ends = [worker.drained.ended for worker in self._workers if worker.drained is not None]
-        seconds.pass_on_rest()
+        seconds.emit_remaining()
         ended = max([*ends, seconds.ended]) if ends else now()
-        if not self._troubles:
-            self._check(seconds.totals, environment)
+        if not self._problems:
+            self._check_totals(seconds.totals, environment)
         outcome = seconds.totals.outcome(ended, stopped_early=self._stopped_early)
-        outcome = replace(outcome, invalid=self._invalid())
+        outcome = replace(outcome, invalid=self._invalid_reason())
         if files is None:
             return outcome
         gevent.killall(helpers)
         written = files.finish()
         return replace(outcome, files=written, file_error=files.error)
 
-    def _check(self, totals: RunTotals, environment: Any) -> None:
+    def _check_totals(self, totals: RunTotals, environment: Any) -> None:
         """Check that everything the workers sent has arrived. Raises EngineDefect if the totals miss something."""
         for worker in self._workers:
-            reports, drained = self._reports[worker.id], worker.drained
-            came = reports.requests, reports.counted
-            if drained is not None and (drained.requests, drained.reported) != came:
+            checker, drained = self._checkers[worker.id], worker.drained
+            received = checker.requests, checker.locust_requests
+            if drained is not None and (drained.requests, drained.reported) != received:
                 self._master.trouble(
                     worker,
                     f"{worker.name} says that it sent {drained.requests} requests and reported {drained.reported} to "
-                    f"Locust; {came[0]} and {came[1]} came in",
+                    f"Locust; {received[0]} and {received[1]} came in",
                 )
-        if self._troubles:
+        if self._problems:
             return
-        sent = sum(reports.requests for reports in self._reports.values())
-        reported = sum(reports.counted for reports in self._reports.values())
+        sent = sum(checker.requests for checker in self._checkers.values())
+        reported = sum(checker.locust_requests for checker in self._checkers.values())
         counted = environment.stats.total.num_requests
         if sent != totals.requests or reported != counted:
             raise EngineDefect(
@@ -314,13 +323,13 @@ class DistributedRun:
                 "were counted."
             )
 
-    def _invalid(self) -> str:
-        if not self._troubles:
+    def _invalid_reason(self) -> str:
+        if not self._problems:
             return ""
-        more = len(self._troubles) - 1
-        return self._troubles[0] + (f" (and {more} more)" if more else "")
+        more = len(self._problems) - 1
+        return self._problems[0] + (f" (and {more} more)" if more else "")
 
-    def _tick(self, seconds: MergedSeconds) -> None:
+    def _tick(self, seconds: SampleEmitter) -> None:
         due = now() + TICK_S
         while True:
             gevent.sleep(max(0.0, due - now()))
@@ -329,7 +338,7 @@ class DistributedRun:
             due = at + TICK_S
             # this thread was held up: first read what the workers sent meanwhile
             if lag < TICK_S:
-                seconds.pass_on_due()
+                seconds.emit_complete()
 
     def _spawn(self, function: Callable[..., None], *arguments: Any) -> Any:
         greenlet = gevent.spawn(function, *arguments)
@@ -337,6 +346,6 @@ class DistributedRun:
         return greenlet
 
     def _fail(self, error: BaseException) -> None:
-        if self._defect is None:
-            self._defect = error
+        if self._fatal_error is None:
+            self._fatal_error = error
         self._end.set()

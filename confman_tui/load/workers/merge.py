@@ -10,9 +10,9 @@ from math import inf
 
 from confman_tui.load.second import SecondCounts
 
-WAIT_S = 0.5
+LATE_WORKER_WAIT_S = 0.5
 """How long after its end a second waits for a worker that is late."""
-_SHORTEST_S = 0.001
+_MIN_SAMPLE_S = 0.001
 _GAUGES = ("users", "in_flight", "oldest_in_flight_s", "not_started", "rate", "still_stalled")
 """Fields that describe the end of a second instead of being counted over it."""
 
@@ -24,58 +24,62 @@ class SecondsMerger:
         self.started = started
         self.ended = started
         """The end of the last merged second, and so the start of the next."""
-        self._next = 1
-        self._reached: dict[str, float] = {}
-        self._held: list[tuple[int, str, SecondCounts]] = []
+        self._next_number = 1
+        self._last_number_by_worker: dict[str, float] = {}
+        self._unmerged: list[tuple[int, str, SecondCounts]] = []
 
     def join(self, worker: str) -> None:
-        self._reached.setdefault(worker, 0)
+        self._last_number_by_worker.setdefault(worker, 0)
 
     def leave(self, worker: str) -> None:
         """Expect no more seconds from this worker. Any that still arrive are counted."""
-        if worker in self._reached:
-            self._reached[worker] = inf
+        if worker in self._last_number_by_worker:
+            self._last_number_by_worker[worker] = inf
 
     def add(self, worker: str, number: int, second: SecondCounts, *, last: bool = False) -> None:
         """Add a worker's counts since its last report; a worker may skip a number."""
-        self._held.append((number, worker, second))
-        if worker in self._reached:
-            self._reached[worker] = inf if last else max(self._reached[worker], number)
+        self._unmerged.append((number, worker, second))
+        if worker in self._last_number_by_worker:
+            self._last_number_by_worker[worker] = inf if last else max(self._last_number_by_worker[worker], number)
 
     @property
     def pending(self) -> int:
-        return sum(second.requests for _number, _worker, second in self._held)
+        return sum(second.requests for _number, _worker, second in self._unmerged)
 
-    def due(self, at: float) -> list[SecondCounts]:
+    def pop_complete(self, at: float) -> list[SecondCounts]:
         whole = []
-        while self._complete() or (self._waiting() and at >= self.started + self._next + WAIT_S):
-            whole.append(self._merged())
+        while self._next_is_complete() or (
+            self._expects_workers() and at >= self.started + self._next_number + LATE_WORKER_WAIT_S
+        ):
+            whole.append(self._merge_next())
         return whole
 
-    def rest(self) -> list[SecondCounts]:
+    def pop_remaining(self) -> list[SecondCounts]:
         whole = []
-        while self._held:
-            whole.append(self._merged())
+        while self._unmerged:
+            whole.append(self._merge_next())
         return whole
 
-    def _waiting(self) -> bool:
-        return any(reached != inf for reached in self._reached.values())
+    def _expects_workers(self) -> bool:
+        return any(reached != inf for reached in self._last_number_by_worker.values())
 
-    def _complete(self) -> bool:
+    def _next_is_complete(self) -> bool:
         """Return whether all expected workers have reported the next second; False if none is expected."""
-        return self._waiting() and all(reached >= self._next for reached in self._reached.values())
+        return self._expects_workers() and all(
+            reached >= self._next_number for reached in self._last_number_by_worker.values()
+        )
 
-    def _merged(self) -> SecondCounts:
-        number = self._next
-        self._next += 1
-        parts = [held for held in self._held if held[0] <= number]
-        self._held = [held for held in self._held if held[0] > number]
+    def _merge_next(self) -> SecondCounts:
+        number = self._next_number
+        self._next_number += 1
+        parts = [part for part in self._unmerged if part[0] <= number]
+        self._unmerged = [part for part in self._unmerged if part[0] > number]
         _keep_latest_gauges(parts)
         seconds = [second for _number, _worker, second in parts]
         whole = SecondCounts.merged(seconds) if seconds else SecondCounts(self.ended, self.ended)
         ends = [second.end for reported, _worker, second in parts if reported == number]
-        whole.begin_at(self.ended)
-        whole.end = self.ended = max(self.ended + _SHORTEST_S, *(ends or [self.started + number]))
+        whole.move_start(self.ended)
+        whole.end = self.ended = max(self.ended + _MIN_SAMPLE_S, *(ends or [self.started + number]))
         return whole
 
 

@@ -12,7 +12,7 @@ from confman_tui.load.totals import RunTotals
 from confman_tui.load.workers.merge import SecondsMerger
 
 
-class MergedSeconds(SecondsMerger):
+class SampleEmitter(SecondsMerger):
     """Adds each merged second to `totals` and passes its sample to ``on_sample``. Used on the engine's thread."""
 
     def __init__(
@@ -27,21 +27,21 @@ class MergedSeconds(SecondsMerger):
         self.totals = RunTotals(started, warmup_s)
         self._on_sample = on_sample
         self._on_error = on_error
-        self._cpu_then = time.thread_time()
+        self._last_thread_cpu_s = time.thread_time()
 
-    def pass_on_due(self) -> None:
-        self._pass_on(self.due(now()))
+    def emit_complete(self) -> None:
+        self._emit(self.pop_complete(now()))
 
-    def pass_on_rest(self) -> None:
-        self._pass_on(self.rest())
+    def emit_remaining(self) -> None:
+        self._emit(self.pop_remaining())
 
-    def _pass_on(self, seconds: Iterable[SecondCounts]) -> None:
+    def _emit(self, seconds: Iterable[SecondCounts]) -> None:
         for second in seconds:
             # the CPU is this thread's, but the lag is only the workers': a late hub there delays requests, while a late
             # master only delays the samples
             cpu = time.thread_time()
-            second.engine_cpu = (cpu - self._cpu_then) / max(second.end - second.start, 1e-9)
-            self._cpu_then = cpu
+            second.engine_cpu = (cpu - self._last_thread_cpu_s) / max(second.end - second.start, 1e-9)
+            self._last_thread_cpu_s = cpu
             try:
                 self._on_sample(self.totals.add(second))
             except BaseException as error:

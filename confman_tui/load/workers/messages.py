@@ -25,7 +25,7 @@ from confman_tui import __version__
 from confman_tui.clients.tls import MACHINE_CAS
 from confman_tui.history.operation import Operation, OperationSink
 from confman_tui.load.run_model import RunPlan
-from confman_tui.load.second import LONGEST_TEXT, Moment, Number, SecondCounts, Span, Text, Users
+from confman_tui.load.second import MAX_TEXT_LENGTH, Number, SecondCounts, Seconds, Text, Timestamp, UserCount
 from confman_tui.load.targets import Targets
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.settings.values import MAX_RATE
@@ -33,18 +33,18 @@ from confman_tui.settings.values import MAX_RATE
 PROTOCOL = 11
 """The protocol version; increase it whenever the form of a message changes."""
 
-MOST_WRITES = 2_000
+MAX_WRITES_PER_REPORT = 2_000
 
 
-def plain(text: str, longest: int = LONGEST_TEXT) -> str:
+def sanitize_text(text: str, max_length: int = MAX_TEXT_LENGTH) -> str:
     """Make text from another process safe to show: one short line without control characters, and not a formula when a
     spreadsheet opens it (OWASP, "CSV Injection")."""
     cleaned = "".join(letter if letter.isprintable() else "?" for letter in text)
     cleaned = "'" + cleaned if cleaned.startswith(("=", "+", "-", "@")) else cleaned
-    return cleaned if len(cleaned) <= longest else cleaned[: longest - 1] + "…"
+    return cleaned if len(cleaned) <= max_length else cleaned[: max_length - 1] + "…"
 
 
-class Kind(StrEnum):
+class MessageKind(StrEnum):
     """The kinds of messages that this program adds to Locust's."""
 
     HELLO = "confman.hello"
@@ -56,11 +56,11 @@ class Kind(StrEnum):
     MESSAGE = "confman.message"
 
 
-def identity() -> dict[str, Any]:
+def version_info() -> dict[str, Any]:
     return {"version": __version__, "protocol": PROTOCOL}
 
 
-def version_words(theirs: Mapping[str, Any], others: Mapping[str, Any]) -> str:
+def format_version(theirs: Mapping[str, Any], others: Mapping[str, Any]) -> str:
     """Format one `version_info` for comparison with another; the protocol is added if the versions are equal."""
     version = "".join(letter for letter in str(theirs.get("version"))[:30] if letter.isprintable())
     return version if version != others.get("version") else f"{version} (messages of form {theirs.get('protocol')})"
@@ -69,10 +69,10 @@ def version_words(theirs: Mapping[str, Any], others: Mapping[str, Any]) -> str:
 # -- from a worker
 
 
-class ClockAsked(msgspec.Struct, frozen=True, tag=True):
+class ClockRequest(msgspec.Struct, frozen=True, tag=True):
     """A worker's request for the master's time."""
 
-    at: Moment
+    at: Timestamp
     """On the worker's clock."""
 
 
@@ -96,8 +96,8 @@ class WritesReported(msgspec.Struct, frozen=True, tag=True):
     """The writes that were started and that ended since the last report, on the master's clock."""
 
     run: Number
-    started: Annotated[list[Moment], Meta(max_length=MOST_WRITES)]
-    ended: Annotated[list[Operation], Meta(max_length=MOST_WRITES)]
+    started: Annotated[list[Timestamp], Meta(max_length=MAX_WRITES_PER_REPORT)]
+    ended: Annotated[list[Operation], Meta(max_length=MAX_WRITES_PER_REPORT)]
 
     def replay(self, observer: OperationSink) -> None:
         for at in self.started:
@@ -110,9 +110,9 @@ class Pulse(msgspec.Struct, frozen=True, tag=True):
     """The worker's state, several times a second."""
 
     run: Number
-    users: Users
-    in_flight: Users
-    oldest_s: Span
+    users: UserCount
+    in_flight: UserCount
+    oldest_s: Seconds
 
 
 class TroubleSeen(msgspec.Struct, frozen=True, tag=True):
@@ -122,11 +122,11 @@ class TroubleSeen(msgspec.Struct, frozen=True, tag=True):
     what: Text
 
 
-class Drained(msgspec.Struct, frozen=True, tag=True):
+class WorkerDrained(msgspec.Struct, frozen=True, tag=True):
     """The worker's last request has ended, and everything was reported."""
 
     run: Number
-    ended: Moment
+    ended: Timestamp
     """On the master's clock."""
     requests: Annotated[int, Meta(ge=0, le=10**12)]
     reported: Annotated[int, Meta(ge=0, le=10**12)]
@@ -142,18 +142,18 @@ class RunBroken(msgspec.Struct, frozen=True, tag=True):
     """Whether the cause is an error in its own code."""
 
 
-OfRun = PlanTaken | SecondCounted | WritesReported | Pulse | TroubleSeen | Drained | RunBroken
-FromWorker = ClockAsked | OfRun
+RunMessage = PlanTaken | SecondCounted | WritesReported | Pulse | TroubleSeen | WorkerDrained | RunBroken
+FromWorker = ClockRequest | RunMessage
 
 
 # -- from the master
 
 
-class ClockAnswer(msgspec.Struct, frozen=True, tag=True):
+class ClockResponse(msgspec.Struct, frozen=True, tag=True):
     """The master's time, in response to a `ClockRequest` that was sent at ``asked`` on the worker's clock."""
 
-    asked: Moment
-    at: Moment
+    asked: Timestamp
+    at: Timestamp
     """On the master's clock."""
 
 
@@ -182,7 +182,7 @@ class PrepareRun(msgspec.Struct, frozen=True, tag=True):
 class BeginRun(msgspec.Struct, frozen=True, tag=True):
     """Begin the prepared run."""
 
-    started: Moment
+    started: Timestamp
     """On the master's clock."""
 
 
@@ -201,16 +201,16 @@ class UseRate(msgspec.Struct, frozen=True, tag=True):
 class EndRun(msgspec.Struct, frozen=True, tag=True):
     """Begin no more requests, and wait for those in flight."""
 
-    within_s: Span | None = None
+    within_s: Seconds | None = None
     """Seconds after which requests in flight are cut off; None: wait until they end or time out."""
 
 
-FromMaster = ClockAnswer | PrepareRun | BeginRun | UseTargets | UseRate | EndRun
+FromMaster = ClockResponse | PrepareRun | BeginRun | UseTargets | UseRate | EndRun
 
 
 encode = msgspec.msgpack.Encoder().encode
-from_worker = msgspec.msgpack.Decoder(FromWorker).decode
-from_master = msgspec.msgpack.Decoder(FromMaster).decode
+decode_from_worker = msgspec.msgpack.Decoder(FromWorker).decode
+decode_from_master = msgspec.msgpack.Decoder(FromMaster).decode
 
 
 class WriteBatch:
@@ -235,12 +235,12 @@ class WriteBatch:
 
         A write's start is never reported after its end.
         """
-        starts, self._started = self._started[:MOST_WRITES], self._started[MOST_WRITES:]
-        most = 0 if self._started else MOST_WRITES
-        ends, self._ended = self._ended[:most], self._ended[most:]
-        return WritesReported(run, [at + offset_s for at in starts], [_shifted(one, offset_s) for one in ends])
+        starts, self._started = self._started[:MAX_WRITES_PER_REPORT], self._started[MAX_WRITES_PER_REPORT:]
+        max_ended = 0 if self._started else MAX_WRITES_PER_REPORT
+        ends, self._ended = self._ended[:max_ended], self._ended[max_ended:]
+        return WritesReported(run, [at + offset_s for at in starts], [_shifted(write, offset_s) for write in ends])
 
 
-def _shifted(one: Operation, offset_s: float) -> Operation:
-    due = None if one.due is None else one.due + offset_s
-    return msgspec.structs.replace(one, start=one.start + offset_s, end=one.end + offset_s, due=due)
+def _shifted(write: Operation, offset_s: float) -> Operation:
+    due = None if write.due is None else write.due + offset_s
+    return msgspec.structs.replace(write, start=write.start + offset_s, end=write.end + offset_s, due=due)

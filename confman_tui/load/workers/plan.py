@@ -15,7 +15,7 @@ class WorkerError(ConfmanTuiError):
     exit_code = EXIT_WORKERS
 
 
-class LeftAtOnceError(ConfmanTuiError):
+class WorkerInterruptedError(ConfmanTuiError):
     """A second signal made a worker exit without waiting for its requests in flight."""
 
     exit_code = EXIT_INTERRUPTED
@@ -47,7 +47,7 @@ class WorkerPlan:
 
 
 @dataclass(frozen=True, slots=True)
-class WorkerOptions:
+class WorkerConfig:
     """The master that a worker joins, and the worker's settings. A local one gets them through its standard input."""
 
     host: str

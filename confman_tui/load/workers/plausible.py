@@ -15,23 +15,23 @@ from locust.stats import bucket_response_time
 
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model import RunPlan
-from confman_tui.load.second import LONGEST_TEXT, MOST_REQUESTS, SecondCounts
+from confman_tui.load.second import MAX_REQUESTS_PER_SECOND, MAX_TEXT_LENGTH, SecondCounts
 from confman_tui.load.workers.envelope import Stats
-from confman_tui.load.workers.messages import SecondCounted, WritesReported, plain
+from confman_tui.load.workers.messages import SecondCounted, WritesReported, sanitize_text
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.settings.tiers import is_ours
 from confman_tui.settings.values import MAX_ENTRIES, MAX_PAYLOAD, MAX_RATE, MAX_USERS
 from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, WRITE_KINDS, OperationKind
 
-CLOCKS_S = 5.0
+MAX_CLOCK_ERROR_S = 5.0
 """Greatest error of a worker's clock after its correction, in seconds."""
-_AHEAD = 5
+_MAX_SECONDS_AHEAD = 5
 _SPARE_SECONDS = 60
-_LONGEST_RUN_S = 2 * 86_400.0
-_MOST_KEYS = 2 * MAX_ENTRIES
-_MOST_NAMESPACES = 10_000
-_MOST_WORKERS = 128
-_WRITES_PER_S = 20_000
+_MAX_RUN_S = 2 * 86_400.0
+_MAX_SEEDED_KEYS = 2 * MAX_ENTRIES
+_MAX_NAMESPACES = 10_000
+_MAX_WORKERS = 128
+_MAX_WRITES_PER_S = 20_000
 """More than a process can send."""
 
 
@@ -39,7 +39,7 @@ class Implausible(Exception):
     """A report can't be true; the text says why."""
 
 
-class ReportsOfWorker:
+class WorkerReportChecker:
     """Checks one worker's reports about one run, and raises `Implausible` for a report that can't be true."""
 
     def __init__(self, share: WorkerShare, plan: RunPlan) -> None:
@@ -47,22 +47,22 @@ class ReportsOfWorker:
         self._namespaces = frozenset(plan.namespaces)
         self._key_space = plan.key_space
         self._kinds = {Kind[kind.name] for kind in plan.workload.mix if kind in WRITE_KINDS}
-        self._key = re.compile(rf"key-{re.escape(share.token)}[0-9a-f]{{7}}").fullmatch
-        self._number = 0
+        self._match_own_key = re.compile(rf"key-{re.escape(share.token)}[0-9a-f]{{7}}").fullmatch
+        self._last_second_number = 0
         self._writes = 0
         self.requests = 0
         """The requests in the worker's per-second counts so far."""
-        self.counted = 0
+        self.locust_requests = 0
         """The requests in the worker's Locust statistics so far."""
-        self._seconds: set[int] = set()
+        self._locust_seconds: set[int] = set()
         """The seconds that those statistics cover, on the worker's clock."""
 
-    def second(self, message: SecondCounted, began: float, at: float, nodes: Collection[str]) -> None:
+    def check_second(self, message: SecondCounted, began: float, at: float, nodes: Collection[str]) -> None:
         """Check one second's counts, received at ``at``, of a run that began at ``began``."""
         counts = message.counts
-        if not self._number < message.number <= at - began + _AHEAD:
+        if not self._last_second_number < message.number <= at - began + _MAX_SECONDS_AHEAD:
             raise Implausible("a second out of turn")
-        if not began - CLOCKS_S <= counts.start <= counts.end <= at + CLOCKS_S:
+        if not began - MAX_CLOCK_ERROR_S <= counts.start <= counts.end <= at + MAX_CLOCK_ERROR_S:
             raise Implausible("a second of another time")
         if not counts.by_node.keys() <= {"", *nodes}:
             raise Implausible("requests to a node that is not the run's")
@@ -71,33 +71,34 @@ class ReportsOfWorker:
         marks = counts.read_marks
         if len(marks) % 4 or any(marks[place] > marks[place + 1] for place in range(0, len(marks), 4)):
             raise Implausible("reads of no time")
-        if any(plain(text) != text for _, _, text in counts.failures):
+        if any(sanitize_text(text) != text for _, _, text in counts.failures):
             raise Implausible("an error text that can't be shown")
         _check_sums(counts)
-        self._number = message.number
+        self._last_second_number = message.number
         self.requests += counts.requests
 
-    def writes(self, message: WritesReported, began: float, at: float, nodes: Collection[str]) -> None:
+    def check_writes(self, message: WritesReported, began: float, at: float, nodes: Collection[str]) -> None:
         """Check writes, received at ``at``, of a run that began at ``began``."""
         self._writes += max(len(message.started), len(message.ended))
-        if self._writes > _WRITES_PER_S * (at - began + CLOCKS_S):
+        if self._writes > _MAX_WRITES_PER_S * (at - began + MAX_CLOCK_ERROR_S):
             raise Implausible("more writes than a process can send")
-        least, most, known = began - CLOCKS_S, at + CLOCKS_S, {"", *nodes}
-        if not all(least <= moment <= most for moment in message.started):
+        earliest, latest, known = began - MAX_CLOCK_ERROR_S, at + MAX_CLOCK_ERROR_S, {"", *nodes}
+        if not all(earliest <= moment <= latest for moment in message.started):
             raise Implausible("a write of another time")
-        for one in message.ended:
+        for write in message.ended:
             if not (
-                least <= one.start <= one.end <= most and (one.due is None or least <= one.due <= one.start + CLOCKS_S)
+                earliest <= write.start <= write.end <= latest
+                and (write.due is None or earliest <= write.due <= write.start + MAX_CLOCK_ERROR_S)
             ):
                 raise Implausible("a write of another time")
-            if not self._may_write(one):
+            if not self._may_write(write):
                 raise Implausible("a write that was not its own")
-            if one.node not in known:
+            if write.node not in known:
                 raise Implausible("a write to a node that is not the run's")
 
     def _may_write(self, write: Operation) -> bool:
         if write.kind is Kind.PUT:
-            return write.namespace in self._namespaces and self._key(write.key) is not None
+            return write.namespace in self._namespaces and self._match_own_key(write.key) is not None
         keys = self._key_space
         return write.kind in self._kinds and keys is not None and keys.contains(write.namespace, write.key)
 
@@ -109,15 +110,15 @@ class ReportsOfWorker:
         for entry in (*report["stats"], report["stats_total"]):
             if any(bucket_response_time(taken) != taken for taken in entry["response_times"]):
                 raise Implausible("times that Locust does not count")
-            self._seconds.update(entry["num_reqs_per_sec"], entry["num_fail_per_sec"])
-        if len(self._seconds) > lasted_s + _SPARE_SECONDS:
+            self._locust_seconds.update(entry["num_reqs_per_sec"], entry["num_fail_per_sec"])
+        if len(self._locust_seconds) > lasted_s + _SPARE_SECONDS:
             raise Implausible("requests of more seconds than have passed")
-        self.counted += report["stats_total"]["num_requests"]
+        self.locust_requests += report["stats_total"]["num_requests"]
 
 
 def _check_sums(counts: SecondCounts) -> None:
     requests, failed = counts.requests, sum(counts.failures.values())
-    if requests > MOST_REQUESTS:
+    if requests > MAX_REQUESTS_PER_SECOND:
         raise Implausible("more requests than a process can send")
     by_kind, sums = Counter[OperationKind](), Counter[OperationKind]()
     for sent in counts.by_node.values():
@@ -133,32 +134,32 @@ def _check_sums(counts: SecondCounts) -> None:
 
 def check_plan(plan: RunPlan, share: WorkerShare) -> None:
     """Check a plan before a worker carries it out. Raises Implausible if no real master would send it."""
-    least_wait, most_wait = plan.wait_s
+    min_wait, max_wait = plan.wait_s
     length = 0.0 if plan.duration_s is None else plan.duration_s
     keys = plan.key_space
-    right = (
+    is_valid = (
         1 <= plan.users <= MAX_USERS
-        and 0 <= length <= _LONGEST_RUN_S
-        and 0 <= plan.warmup_s <= _LONGEST_RUN_S
+        and 0 <= length <= _MAX_RUN_S
+        and 0 <= plan.warmup_s <= _MAX_RUN_S
         and bool(plan.workload.mix)
         and all(0 < weight < inf for weight in plan.workload.mix.values())
-        and 0 <= least_wait <= most_wait <= _LONGEST_RUN_S
+        and 0 <= min_wait <= max_wait <= _MAX_RUN_S
         and all(1 <= size <= plan.payload_bytes and 0 < weight < inf for size, weight in plan.workload.value_sizes)
         and (keys is not None or plan.workload.mix.keys() <= {OperationKind.GET, OperationKind.PUT})
         and (keys is None or (1 <= keys.count <= MAX_KEYS and 0 <= keys.listed <= MAX_LIST_SIZE))
         and (keys is None or (all(map(is_ours, keys.namespaces)) and re.fullmatch("[0-9a-f]{6}", keys.token)))
         and 1 <= plan.payload_bytes <= MAX_PAYLOAD
         and (plan.rate is None or 0 <= plan.rate <= MAX_RATE)
-        and 0 < plan.request_timeout_s <= _LONGEST_RUN_S
-        and 0 < plan.keepalive_s <= _LONGEST_RUN_S
+        and 0 < plan.request_timeout_s <= _MAX_RUN_S
+        and 0 < plan.keepalive_s <= _MAX_RUN_S
         and plan.csv_prefix is None
         and not plan.workload.locustfile
-        and len(plan.keys) <= _MOST_KEYS
-        and len(plan.namespaces) <= _MOST_NAMESPACES
-        and 0 <= share.index < share.count <= _MOST_WORKERS
+        and len(plan.keys) <= _MAX_SEEDED_KEYS
+        and len(plan.namespaces) <= _MAX_NAMESPACES
+        and 0 <= share.index < share.count <= _MAX_WORKERS
         and 0 <= share.first_user <= MAX_USERS
         and re.fullmatch("[0-9a-f]{5}", share.token) is not None
-        and len(share.name) <= LONGEST_TEXT
+        and len(share.name) <= MAX_TEXT_LENGTH
     )
-    if not right:
+    if not is_valid:
         raise Implausible("a plan that no master makes")

@@ -37,22 +37,24 @@ from locust.rpc.zmqrpc import BaseSocket
 from zmq.utils import z85
 
 from confman_tui.load.workers import envelope
-from confman_tui.load.workers.envelope import MOST_FROM_MASTER, NoMessage
-from confman_tui.load.workers.gate import HANDSHAKE_S, BadSender, Connection
-from confman_tui.load.workers.listeners import listen, private_pair
+from confman_tui.load.workers.envelope import MAX_MASTER_MESSAGE_BYTES, InvalidMessage
+from confman_tui.load.workers.gate import HANDSHAKE_TIMEOUT_S, BadSender, GatedConnection
+from confman_tui.load.workers.listeners import listen, private_socket_pair
 from confman_tui.settings.values import host_port
 
-MOST_STRANGERS = 128
+MAX_UNJOINED_CONNECTIONS = 128
 """Enough for all possible workers (64 local, 64 remote) to connect at once."""
-MOST_HELD_OF_STRANGERS = 8 << 20
+MAX_UNJOINED_BYTES = 8 << 20
 """The limit of buffered bytes for all unjoined connections together."""
-_WAITING = 32
+_MAX_QUEUED_MESSAGES = 32
 """Further messages stay in their connections."""
 _KEEPALIVE_IDLE_S = 30
-_CONNECT_MS = 3000
-_OUT_OF_FILES_S = 0.1
-_FAILED = zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL | zmq.EVENT_HANDSHAKE_FAILED_AUTH
-_MONITOR = "inproc://handshakes"
+_CONNECT_TIMEOUT_MS = 3000
+_ACCEPT_RETRY_S = 0.1
+_HANDSHAKE_FAILED_EVENTS = (
+    zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL | zmq.EVENT_HANDSHAKE_FAILED_AUTH
+)
+_MONITOR_ADDRESS = "inproc://handshakes"
 
 
 def master_keys(token: str) -> tuple[bytes, bytes]:
@@ -83,15 +85,15 @@ class MasterSocket:
         """
         self.secret = master_keys(token)[1]
         self._on_refused = on_refused
-        self._on_bad = on_bad
+        self._on_invalid = on_bad
         self._has_joined = has_joined
-        self._connections: dict[int, Connection] = {}
-        self._of_client: dict[str, Connection] = {}
+        self._connections: dict[int, GatedConnection] = {}
+        self._by_client_id: dict[str, GatedConnection] = {}
         """The latest connection with each id. Only a worker and its master know the worker's id."""
-        self._waiting: Any = Queue(_WAITING)
+        self._queue: Any = Queue(_MAX_QUEUED_MESSAGES)
         self._closing = False
         try:
-            for each in private_pair()[:2]:
+            for each in private_socket_pair()[:2]:
                 each.close()  # fails early if there is no writable temporary folder
             listeners = listen(host, port)
         except OSError as error:
@@ -102,29 +104,29 @@ class MasterSocket:
         self._acceptors = [gevent.spawn(self._accept, each) for each in self._listeners]
 
     @property
-    def held(self) -> int:
-        return sum(each.held for each in self._connections.values())
+    def buffered_bytes(self) -> int:
+        return sum(each.buffered_bytes for each in self._connections.values())
 
     def recv_from_client(self) -> tuple[str, Message]:
         """Return the next valid message with its connection's id, dropping invalid ones. Raises RPCError once
         closed."""
         while not self._closing:
-            connection, data = self._waiting.get()
+            connection, data = self._queue.get()
             if connection is None:
                 break
             connection.taken(len(data))
             client_id = connection.client_id
             try:
                 if client_id is None:
-                    raise NoMessage("its connection has no proper name")
-                return client_id, envelope.from_worker(client_id, data)
-            except NoMessage as error:
-                self._on_bad(client_id, str(error))
+                    raise InvalidMessage("its connection has no proper name")
+                return client_id, envelope.decode_from_worker(client_id, data)
+            except InvalidMessage as error:
+                self._on_invalid(client_id, str(error))
         raise RPCError("the socket was closed")
 
     def send_to_client(self, message: Message) -> None:
         """Send a message to the worker that it names, if that is connected. Never waits. Raises RPCError."""
-        connection = self._of_client.get(message.node_id)
+        connection = self._by_client_id.get(message.node_id)
         if connection is None:
             return
         try:
@@ -147,58 +149,60 @@ class MasterSocket:
         for each in connections:
             each.close()
         self.context.term()
-        if not self._waiting.full():
-            self._waiting.put((None, b""))
+        if not self._queue.full():
+            self._queue.put((None, b""))
 
     # -- see Gatekeeper
 
     @property
-    def behind(self) -> bool:
-        return not self._waiting.empty()
+    def has_backlog(self) -> bool:
+        return not self._queue.empty()
 
-    def make_room(self, connection: Connection) -> None:
+    def make_room(self, connection: GatedConnection) -> None:
         """Close the largest unjoined connections while together they exceed `MAX_UNJOINED_BYTES`.
 
         So they can't use up the room of joined workers, and one of them can't crowd out the others.
         """
-        if not self._is_stranger(connection):
+        if not self._is_unjoined(connection):
             return
-        strangers = [each for each in self._connections.values() if self._is_stranger(each)]
-        while sum(each.held for each in strangers) > MOST_HELD_OF_STRANGERS:
-            most = max(strangers, key=lambda each: each.held)
-            why = f"more than {MOST_HELD_OF_STRANGERS >> 20} MB of nobody who has joined"
-            if most is connection:
+        unjoined = [each for each in self._connections.values() if self._is_unjoined(each)]
+        while sum(each.buffered_bytes for each in unjoined) > MAX_UNJOINED_BYTES:
+            largest = max(unjoined, key=lambda each: each.buffered_bytes)
+            why = f"more than {MAX_UNJOINED_BYTES >> 20} MB of nobody who has joined"
+            if largest is connection:
                 raise BadSender(why)
-            self.on_bad(most, why)
-            most.close()
-            strangers.remove(most)
+            self.on_invalid(largest, why)
+            largest.close()
+            unjoined.remove(largest)
 
-    def on_message(self, connection: Connection, data: bytes) -> None:
+    def on_message(self, connection: GatedConnection, data: bytes) -> None:
         if connection.client_id is not None:
-            self._name(connection, connection.client_id)
-        self._waiting.put((connection, data))
+            self._register_client_id(connection, connection.client_id)
+        self._queue.put((connection, data))
 
-    def on_bad(self, connection: Connection, why: str) -> None:
-        if connection.shaken and not self._closing:
-            self._on_bad(connection.client_id, why)
+    def on_invalid(self, connection: GatedConnection, why: str) -> None:
+        if connection.authenticated and not self._closing:
+            self._on_invalid(connection.client_id, why)
 
-    def on_closed(self, connection: Connection, *, refused: bool) -> None:
+    def on_closed(self, connection: GatedConnection, *, refused: bool) -> None:
         self._connections.pop(connection.number, None)
-        if self._of_client.get(connection.client_id or "") is connection:
-            del self._of_client[connection.client_id or ""]
+        if self._by_client_id.get(connection.client_id or "") is connection:
+            del self._by_client_id[connection.client_id or ""]
         if refused and not self._closing:
             self._on_refused()
 
     # --
 
-    def _name(self, connection: Connection, client_id: str) -> None:
-        known = self._of_client.get(client_id)
+    def _register_client_id(self, connection: GatedConnection, client_id: str) -> None:
+        known = self._by_client_id.get(client_id)
         if known is None or known.number < connection.number:
-            self._of_client[client_id] = connection
+            self._by_client_id[client_id] = connection
 
-    def _is_stranger(self, connection: Connection) -> bool:
+    def _is_unjoined(self, connection: GatedConnection) -> bool:
         client_id = connection.client_id
-        return client_id is None or self._of_client.get(client_id) is not connection or not self._has_joined(client_id)
+        return (
+            client_id is None or self._by_client_id.get(client_id) is not connection or not self._has_joined(client_id)
+        )
 
     def _accept(self, listener: Any) -> None:
         while True:
@@ -209,15 +213,15 @@ class MasterSocket:
                 if hasattr(socket, "TCP_KEEPIDLE"):
                     outer.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, _KEEPALIVE_IDLE_S)
             except OSError:
-                gevent.sleep(_OUT_OF_FILES_S)  # out of file descriptors, or the connection is gone already
+                gevent.sleep(_ACCEPT_RETRY_S)  # out of file descriptors, or the connection is gone already
                 continue
-            connection = Connection(outer, self)
+            connection = GatedConnection(outer, self)
             self._connections[connection.number] = connection
-            strangers = [each for each in self._connections.values() if self._is_stranger(each)]
-            if len(strangers) > MOST_STRANGERS:
+            unjoined = [each for each in self._connections.values() if self._is_unjoined(each)]
+            if len(unjoined) > MAX_UNJOINED_CONNECTIONS:
                 # drop connections that have not proved the token, the oldest first: a worker proves it within
                 # milliseconds
-                min(strangers, key=lambda each: (each.shaken, each.number)).close(refused=True)
+                min(unjoined, key=lambda each: (each.authenticated, each.number)).close(refused=True)
             gevent.sleep(0)
 
 
@@ -228,24 +232,24 @@ class WorkerSocket(BaseSocket):
         """Connect to the master under the name ``identity``. ``on_refused`` is called when a handshake fails."""
         super().__init__(zmq.DEALER, BaseSocket.ipv4_only(self, host, port))  # type: ignore[no-untyped-call]
         zmq_socket: Any = self.socket
-        zmq_socket.setsockopt(zmq.HANDSHAKE_IVL, int(HANDSHAKE_S * 1000))
-        zmq_socket.monitor(_MONITOR, _FAILED | zmq.EVENT_CONNECTED | zmq.EVENT_CONNECT_RETRIED)
+        zmq_socket.setsockopt(zmq.HANDSHAKE_IVL, int(HANDSHAKE_TIMEOUT_S * 1000))
+        zmq_socket.monitor(_MONITOR_ADDRESS, _HANDSHAKE_FAILED_EVENTS | zmq.EVENT_CONNECTED | zmq.EVENT_CONNECT_RETRIED)
         self._handshakes: Any = zmq_socket.context.socket(zmq.PAIR)
         # libzmq's own thread waits for room in this queue
         self._handshakes.setsockopt(zmq.RCVHWM, 0)
-        self._handshakes.connect(_MONITOR)
+        self._handshakes.connect(_MONITOR_ADDRESS)
         self._on_refused = on_refused
-        self._watcher = gevent.spawn(self._watch)
+        self._watcher = gevent.spawn(self._monitor_handshakes)
         zmq_socket.setsockopt(zmq.IDENTITY, identity.encode())
         public, secret = zmq.curve_keypair()
         zmq_socket.setsockopt(zmq.CURVE_PUBLICKEY, public)
         zmq_socket.setsockopt(zmq.CURVE_SECRETKEY, secret)
         zmq_socket.setsockopt(zmq.CURVE_SERVERKEY, master_keys(token)[0])
-        zmq_socket.setsockopt(zmq.MAXMSGSIZE, MOST_FROM_MASTER)
+        zmq_socket.setsockopt(zmq.MAXMSGSIZE, MAX_MASTER_MESSAGE_BYTES)
         # the master accepts only a limited number at once; further messages wait here
         zmq_socket.setsockopt(zmq.SNDHWM, 0)
         zmq_socket.setsockopt(zmq.IPV6, 1)  # beside IPv4
-        zmq_socket.setsockopt(zmq.CONNECT_TIMEOUT, _CONNECT_MS)
+        zmq_socket.setsockopt(zmq.CONNECT_TIMEOUT, _CONNECT_TIMEOUT_MS)
         self.host, self._port, self._unreachable = host, port, False
         zmq_socket.connect(f"tcp://{host_port(host, port)}")
 
@@ -289,17 +293,17 @@ class WorkerSocket(BaseSocket):
         except zmq.ZMQError as error:
             raise RPCError("ZMQ network broken") from error
         try:
-            return envelope.from_master(data)
-        except NoMessage as error:
+            return envelope.decode_from_master(data)
+        except InvalidMessage as error:
             raise RPCError(f"no message of a master: {error}") from None
 
-    def _watch(self) -> None:
+    def _monitor_handshakes(self) -> None:
         with contextlib.suppress(zmq.ZMQError):
             while True:
                 event = self._handshakes.recv_multipart()
                 kind = struct.unpack("=Hi", event[0])[0] if len(event[0]) == 6 else 0
                 self._unreachable = kind == zmq.EVENT_CONNECT_RETRIED
-                if kind & _FAILED:
+                if kind & _HANDSHAKE_FAILED_EVENTS:
                     self._on_refused()
 
     def close(self, linger: int | None = None) -> None:

@@ -13,11 +13,11 @@ from gevent.ssl import SSLContext
 
 from confman_tui.clients.tls import TlsOptions, make_context, needs_tls, tls_failure
 
-_ASK_S = 2.0
+_HANDSHAKE_TIMEOUT_S = 2.0
 """A node that takes longer to show its certificate is not checked."""
 
 
-def untrusted(nodes: Iterable[str], options: TlsOptions) -> str:
+def first_certificate_error(nodes: Iterable[str], options: TlsOptions) -> str:
     """Return which node (base URL) is the first with an untrusted certificate, and why; empty if there is none.
 
     Skips nodes that are unreachable or don't use TLS. Call it in a greenlet. Raises UsageError for an unusable CA file.
@@ -26,18 +26,18 @@ def untrusted(nodes: Iterable[str], options: TlsOptions) -> str:
     if not nodes or options.insecure:
         return ""
     context = make_context(options, SSLContext)
-    asked = [gevent.spawn(_why_untrusted, node, context) for node in nodes]
-    gevent.joinall(asked)
+    checks = [gevent.spawn(_certificate_error, node, context) for node in nodes]
+    gevent.joinall(checks)
     return next(
-        (f"no connection to {node}: {each.value}" for node, each in zip(nodes, asked, strict=True) if each.value), ""
+        (f"no connection to {node}: {each.value}" for node, each in zip(nodes, checks, strict=True) if each.value), ""
     )
 
 
-def _why_untrusted(node: str, context: Any) -> str:
+def _certificate_error(node: str, context: Any) -> str:
     at = urlsplit(node)
     try:
         with (
-            socket.create_connection((at.hostname, at.port or 443), timeout=_ASK_S) as plain,
+            socket.create_connection((at.hostname, at.port or 443), timeout=_HANDSHAKE_TIMEOUT_S) as plain,
             context.wrap_socket(plain, server_hostname=at.hostname),
         ):
             return ""

@@ -21,25 +21,25 @@ from locust.exception import RPCError
 from locust.stats import RequestStats
 
 from confman_tui.core.clock import now
-from confman_tui.core.signals import end_soon, heeded
-from confman_tui.load.run import GRACE_S, LONGEST_REQUEST_S, USER_CLASSES
+from confman_tui.core.signals import schedule_forced_exit, unignored_exit_signals
+from confman_tui.load.run import LONGEST_REQUEST_S, STOP_GRACE_S, USER_CLASSES
 from confman_tui.load.workers.locust_worker import LocustWorker
-from confman_tui.load.workers.plan import LeftAtOnceError, NoMasterError, WorkerOptions
+from confman_tui.load.workers.plan import NoMasterError, WorkerConfig, WorkerInterruptedError
 from confman_tui.settings.values import host_port
 
-REPORT_S = 1.0
+STATS_REPORT_EVERY_S = 1.0
 _LINGER_MS = 300
-_LEAVE_S = LONGEST_REQUEST_S + GRACE_S + 1.0
+_LEAVE_TIMEOUT_S = LONGEST_REQUEST_S + STOP_GRACE_S + 1.0
 
 
-def _environment() -> Any:
-    runners.WORKER_REPORT_INTERVAL = REPORT_S
+def _make_locust_environment() -> Any:
+    runners.WORKER_REPORT_INTERVAL = STATS_REPORT_EVERY_S
     runners.WORKER_LOG_REPORT_INTERVAL = -1
     environment: Any = Environment(
         user_classes=list(USER_CLASSES),
         host="http://confman.invalid",
         events=Events(),  # type: ignore[no-untyped-call]
-        stop_timeout=LONGEST_REQUEST_S + GRACE_S,
+        stop_timeout=LONGEST_REQUEST_S + STOP_GRACE_S,
     )
     environment.stats = RequestStats(use_response_times_cache=False)
     # otherwise Locust would read them from its own settings files
@@ -47,7 +47,7 @@ def _environment() -> Any:
     return environment
 
 
-def work(options: WorkerOptions, say: Callable[[str], None] = lambda text: None) -> str:
+def serve_master(options: WorkerConfig, print_status: Callable[[str], None] = lambda text: None) -> str:
     """Join and generate load until the master ends or falls silent, or a signal arrives; return the reason.
 
     Call it on the main thread of a process that does nothing else. Raises NoMasterError if no master admits the worker
@@ -58,7 +58,7 @@ def work(options: WorkerOptions, say: Callable[[str], None] = lambda text: None)
         socket.getaddrinfo(options.host, options.port, proto=socket.IPPROTO_TCP)
     except OSError:
         raise NoMasterError(f"the master's host '{options.host}' is not known") from None
-    environment = _environment()
+    environment = _make_locust_environment()
     runner: LocustWorker | None = None
     signals: list[Any] = []
     interrupted, again = Event(), Event()
@@ -66,17 +66,17 @@ def work(options: WorkerOptions, say: Callable[[str], None] = lambda text: None)
     def on_signal(number: signal.Signals) -> None:
         if interrupted.is_set():
             again.set()
-            end_soon()  # even if it still waits for something
+            schedule_forced_exit()  # even if it still waits for something
         interrupted.set()
         if runner is not None:
             runner.leave(f"{number.name} came")
 
-    for number in heeded():
+    for number in unignored_exit_signals():
         signals.append(gevent.signal_handler(number, on_signal, number))
 
     def join() -> LocustWorker | NoMasterError:
         try:
-            return LocustWorker(environment, options, say)
+            return LocustWorker(environment, options, print_status)
         except NoMasterError as error:
             return error  # if it were raised here, gevent would print it
 
@@ -90,31 +90,31 @@ def work(options: WorkerOptions, say: Callable[[str], None] = lambda text: None)
         if isinstance(joined, NoMasterError):
             raise joined
         environment.runner = runner = joined
-        reason = _serve(environment, runner, options)
+        reason = _run_until_exit(environment, runner, options)
         if again.is_set():
-            raise LeftAtOnceError("left at once: second signal received")
+            raise WorkerInterruptedError("left at once: second signal received")
         return reason
     finally:
         for watcher in signals:
             watcher.cancel()
 
 
-def _serve(environment: Any, runner: LocustWorker, options: WorkerOptions) -> str:
+def _run_until_exit(environment: Any, runner: LocustWorker, options: WorkerConfig) -> str:
     environment.events.report_to_master.add_listener(lambda client_id, data: _leave_warmup_out(runner, data))
     environment.events.heartbeat_received.add_listener(
         lambda client_id, timestamp, **_: setattr(runner, "last_message_at", now())
     )
-    runner.say(f"joined the master at {host_port(options.host, options.port)} as {options.name}")
-    runner.greenlet.spawn(runner.ask_for_time)
+    runner.print_status(f"joined the master at {host_port(options.host, options.port)} as {options.name}")
+    runner.greenlet.spawn(runner.sync_clock)
     asked_to_quit = gevent.spawn(runner.greenlet.join)
-    gevent.wait([asked_to_quit, runner.over], count=1)
+    gevent.wait([asked_to_quit, runner.exit_requested], count=1)
     run = runner.run
-    if run is not None and runner.over.is_set() and run.under_way:
+    if run is not None and runner.exit_requested.is_set() and run.in_progress:
         # its requests so far still count, so finish properly unless the master is gone or a second signal comes
-        runner.say("waiting for the requests in flight; repeat to quit immediately")
-        runner.over.clear()
+        runner.print_status("waiting for the requests in flight; repeat to quit immediately")
+        runner.exit_requested.clear()
         run.stop()
-        gevent.wait([run.finished, runner.over, asked_to_quit], timeout=_LEAVE_S, count=1)
+        gevent.wait([run.finished, runner.exit_requested, asked_to_quit], timeout=_LEAVE_TIMEOUT_S, count=1)
     environment.stop_timeout = 0.0
     if runner.run is not None:
         runner.run.abort()
@@ -126,14 +126,14 @@ def _serve(environment: Any, runner: LocustWorker, options: WorkerOptions) -> st
         asked_to_quit.kill()
     client: Any = runner.client
     client.close(linger=_LINGER_MS)
-    if runner.wrong is not None:
-        raise runner.wrong
-    return runner.reason or "the master has ended"
+    if runner.exit_error is not None:
+        raise runner.exit_error
+    return runner.exit_reason or "the master has ended"
 
 
 def _leave_warmup_out(runner: LocustWorker, data: dict[str, Any]) -> None:
     run = runner.run
-    if run is not None and not run.warm:
+    if run is not None and not run.warmup_over:
         nothing = RequestStats()
         data |= {"stats": [], "errors": {}, "stats_total": nothing.total.get_stripped_report()}
     elif run is not None:

@@ -7,7 +7,7 @@ from typing import Any, Protocol
 
 from confman_tui.load.workers.envelope import Stats
 from confman_tui.load.workers.launcher import LocalWorker
-from confman_tui.load.workers.messages import Drained, FromMaster, OfRun, Pulse
+from confman_tui.load.workers.messages import FromMaster, Pulse, RunMessage, WorkerDrained
 from confman_tui.load.workers.plan import WorkerPlan
 
 _SPARE_MESSAGES = 5_000
@@ -25,22 +25,22 @@ class WorkerRecord:
     local: LocalWorker | None
     last_message_at: float
     joined_at: float
-    messages: int = 0
+    message_count: int = 0
     in_run: bool = False
     prepared: bool = False
     late: bool = False
-    drained: Drained | None = None
+    drained: WorkerDrained | None = None
     pulse: Pulse | None = None
 
     @property
-    def floods(self) -> bool:
-        return self.messages > _SPARE_MESSAGES + _MESSAGES_PER_S * (self.last_message_at - self.joined_at)
+    def is_flooding(self) -> bool:
+        return self.message_count > _SPARE_MESSAGES + _MESSAGES_PER_S * (self.last_message_at - self.joined_at)
 
 
 class RunListener(Protocol):
     """The current run, which receives the workers' reports from the master."""
 
-    def on_message(self, worker: WorkerRecord, message: OfRun) -> None:
+    def on_message(self, worker: WorkerRecord, message: RunMessage) -> None:
         """Handle a worker's report about the run. Raises Implausible if the report can't be true."""
 
     def on_stats(self, worker: WorkerRecord, report: Stats) -> bool:
@@ -51,7 +51,7 @@ class RunListener(Protocol):
     def on_trouble(self, sentence: str) -> None: ...
 
 
-class MasterOfIntake(Protocol):
+class MasterInterface(Protocol):
     """The part of `Master` that `Intake` uses."""
 
     plan: WorkerPlan
@@ -59,17 +59,17 @@ class MasterOfIntake(Protocol):
     address: str
     workers: dict[str, WorkerRecord]
     run: RunListener | None
-    runs: int
+    run_number: int
 
     @property
-    def remote_present(self) -> int: ...
+    def remote_worker_count(self) -> int: ...
 
-    def launched(self, ticket: str) -> LocalWorker | None: ...
+    def local_worker_by_ticket(self, ticket: str) -> LocalWorker | None: ...
 
     def send(self, worker: WorkerRecord, message: FromMaster) -> None: ...
 
-    def send_plainly(self, client_id: str, kind: str, data: Any) -> None: ...
+    def send_locust_message(self, client_id: str, kind: str, data: Any) -> None: ...
 
-    def lose(self, worker: WorkerRecord, sentence: str, *, reported: bool = True) -> None: ...
+    def drop_worker(self, worker: WorkerRecord, sentence: str, *, reported: bool = True) -> None: ...
 
     def report(self, sentence: str) -> None: ...

@@ -14,32 +14,32 @@ from locust.exception import RPCError
 from confman_tui.core.clock import now
 from confman_tui.history.operation import Operation
 from confman_tui.load import context, locust_hacks
-from confman_tui.load.cpu_wait import waited_s
+from confman_tui.load.cpu_wait import run_queue_wait_s
 from confman_tui.load.recorder import Recorder
 from confman_tui.load.run import SHORTEST_SAMPLE_S, Run, user_class
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.targets import TargetBoard
-from confman_tui.load.undisturbed import undisturbed
+from confman_tui.load.undisturbed import tuned_gil_and_gc
 from confman_tui.load.workers.clock_offset import ClockOffset
 from confman_tui.load.workers.messages import (
-    Drained,
     FromWorker,
     PrepareRun,
     Pulse,
     RunBroken,
     SecondCounted,
     TroubleSeen,
+    WorkerDrained,
     WriteBatch,
-    plain,
+    sanitize_text,
 )
 
-FLUSH_S = 0.02
+FLUSH_EVERY_S = 0.02
 """Writes are reported to the master at most this often."""
-LEAST_FLUSH_S = 0.003
+MIN_FLUSH_DELAY_S = 0.003
 """A lone write is reported this soon: the probe writes whenever it sees no other write, and must not start too
 early."""
-PULSE_S = 0.25
-_WARM_TOLERANCE_S = 0.0005
+PULSE_EVERY_S = 0.25
+_WARMUP_TOLERANCE_S = 0.0005
 
 
 class RunHost(Protocol):
@@ -63,54 +63,54 @@ class WorkerRun(Run):
     def __init__(self, prepared: PrepareRun, plan: RunPlan, worker: RunHost) -> None:
         self.board = TargetBoard(prepared.targets)
         self._batch = WriteBatch()
-        self._written = Event()
+        self._write_activity = Event()
         super().__init__(plan, self.board, lambda sample: None, self if prepared.observed else None)
-        self._context.take_share(prepared.share.first_user, prepared.share.token)
+        self._context.assign_worker_share(prepared.share.first_user, prepared.share.token)
         self.number = prepared.run
         self._share = prepared.share
         self._worker = worker
         self._runner = worker
         self._greenlets: list[Any] = []
-        self._seconds = 0
+        self._second_number = 0
         self._began = 0.0
         self._offset_s = 0.0
         """The clock offset to the master, fixed for the whole run so that second boundaries don't move."""
-        self._process_cpu_then = 0.0
-        self._wait_then: float | None = None
+        self._last_process_cpu_s = 0.0
+        self._last_cpu_wait_s: float | None = None
         self._requests = 0
-        self.warm = plan.warmup_s <= 0
+        self.warmup_over = plan.warmup_s <= 0
         self.reported = 0
         """Requests in Locust's own reports, the warm-up left out."""
         environment: Any = worker.environment
         chosen = user_class(plan.write_share)
         environment.user_classes = [chosen]
         environment.events.user_error.add_listener(self._on_user_error)
-        context.inject(environment, self._context)
-        self.under_way = False
+        context.attach_context(environment, self._context)
+        self.in_progress = False
         self.finished = Event()
         """Set when the run's last request has ended and was reported."""
-        self._undisturbed = contextlib.ExitStack()
-        self._undisturbed.enter_context(undisturbed())
+        self._gil_tuning = contextlib.ExitStack()
+        self._gil_tuning.enter_context(tuned_gil_and_gc())
 
     # -- the observer of the users' writes
 
     def started(self, at: float) -> None:
         self._batch.started(at)
-        self._written.set()
+        self._write_activity.set()
 
     def ended(self, operation: Operation) -> None:
         self._batch.ended(operation)
-        self._written.set()
+        self._write_activity.set()
 
     def trouble(self, what: str) -> None:
-        self._worker.send(TroubleSeen(self.number, plain(what)))
+        self._worker.send(TroubleSeen(self.number, sanitize_text(what)))
 
     # -- the run
 
-    def go(self, started: float) -> None:
+    def begin(self, started: float) -> None:
         """Begin the run; ``started`` is on the master's clock."""
         self._offset_s = self._worker.offset.seconds
-        self._greenlets.append(gevent.spawn(self._live, started - self._offset_s))
+        self._greenlets.append(gevent.spawn(self._run_and_detach, started - self._offset_s))
 
     def set_rate(self, rate: float) -> None:
         self._context.set_rate(rate)
@@ -133,21 +133,21 @@ class WorkerRun(Run):
             self._worker.run = None
         if self._context.schedule is not None:
             self._context.schedule.close()
-        self.under_way = False
+        self.in_progress = False
         self.finished.set()
-        self._undisturbed.close()
+        self._gil_tuning.close()
 
-    def _live(self, started: float) -> None:
-        self.under_way = True
+    def _run_and_detach(self, started: float) -> None:
+        self.in_progress = True
         try:
-            self._work(started)
+            self._run_to_end(started)
         except RPCError:
             # the master is gone, which the worker's heartbeats notice as well
-            self._defect = None
+            self._fatal_error = None
         finally:
             self._detach()
 
-    def _work(self, started: float) -> None:
+    def _run_to_end(self, started: float) -> None:
         plan = self._plan
         self._began = started
         recorder = self._recorder = Recorder(started)
@@ -156,8 +156,8 @@ class WorkerRun(Run):
         # the workers' requests are due in turn, not all at the same moment
         turn = self._share.index / (self._share.count * plan.rate) if plan.rate else 0.0
         self._context.begin(started + turn, None if plan.duration_s is None else plan.warmup_s + plan.duration_s - turn)
-        self._cpu_then, self._process_cpu_then = time.thread_time(), time.process_time()
-        self._wait_then = waited_s(threading.get_native_id())
+        self._last_thread_cpu_s, self._last_process_cpu_s = time.thread_time(), time.process_time()
+        self._last_cpu_wait_s = run_queue_wait_s(threading.get_native_id())
         sampling = [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]
         reporting = [self._spawn(self._report_writes), self._spawn(self._report_pulse)]
         self._greenlets += sampling + reporting
@@ -172,58 +172,60 @@ class WorkerRun(Run):
         if not drained:
             cpu, ended = time.thread_time(), now()
         gevent.killall(reporting)
-        if self._defect is not None:
-            error = self._defect
-            self._worker.send(RunBroken(self.number, plain(f"{type(error).__name__}: {error}")))
+        if self._fatal_error is not None:
+            error = self._fatal_error
+            self._worker.send(RunBroken(self.number, sanitize_text(f"{type(error).__name__}: {error}")))
             return
-        if recorder.pending or ended - recorder.second_start >= SHORTEST_SAMPLE_S:
-            self._take(ended, cpu, last=True)
+        if recorder.pending_requests or ended - recorder.second_start >= SHORTEST_SAMPLE_S:
+            self._take_sample(ended, cpu, last=True)
         self._flush_writes()
         locust_hacks.send_stats(self._worker)
-        self._worker.send(Drained(self.number, ended + self._offset_s, self._requests, self.reported))
+        self._worker.send(WorkerDrained(self.number, ended + self._offset_s, self._requests, self.reported))
 
-    def _take(self, at: float, cpu: float, *, last: bool = False) -> None:
+    def _take_sample(self, at: float, cpu: float, *, last: bool = False) -> None:
         recorder = self._recorder
         assert recorder is not None
         seconds = max(at - recorder.second_start, 1e-9)
-        share = (cpu - self._cpu_then) / seconds
+        share = (cpu - self._last_thread_cpu_s) / seconds
         process_cpu = time.process_time()
-        process_share = (process_cpu - self._process_cpu_then) / seconds
-        self._cpu_then, self._process_cpu_then = cpu, process_cpu
+        process_share = (process_cpu - self._last_process_cpu_s) / seconds
+        self._last_thread_cpu_s, self._last_process_cpu_s = cpu, process_cpu
         lag, self._lag_s = self._lag_s, 0.0
-        second = recorder.cut(at, self._context, users=self._users, engine_cpu=share, hub_lag_s=lag)
+        second = recorder.close_second(at, self._context, users=self._user_count, engine_cpu=share, hub_lag_s=lag)
         second.worker_cpu = {self._share.name: process_share}
-        wait = waited_s(threading.get_native_id())
-        if wait is not None and self._wait_then is not None:
+        wait = run_queue_wait_s(threading.get_native_id())
+        if wait is not None and self._last_cpu_wait_s is not None:
             # the kernel counts a wait when it ends, also the part of it that lay in the second before
-            second.worker_wait = {self._share.name: min(1.0, (wait - self._wait_then) / seconds)}
-        self._wait_then = wait
+            second.worker_wait = {self._share.name: min(1.0, (wait - self._last_cpu_wait_s) / seconds)}
+        self._last_cpu_wait_s = wait
         self._requests += second.requests
         started = self._began
-        self._seconds = self._seconds + 1 if last else max(self._seconds + 1, int(at - started + 0.0005))
-        if not self.warm and at >= started + self._plan.warmup_s - _WARM_TOLERANCE_S:
+        self._second_number = (
+            self._second_number + 1 if last else max(self._second_number + 1, int(at - started + 0.0005))
+        )
+        if not self.warmup_over and at >= started + self._plan.warmup_s - _WARMUP_TOLERANCE_S:
             # no request can end between the cut and this line: neither yields to the hub
-            self.warm = True
+            self.warmup_over = True
             self._worker.stats.clear_all()
         second.start += self._offset_s
         second.end += self._offset_s
-        self._worker.send(SecondCounted(self.number, self._seconds, last, second))
+        self._worker.send(SecondCounted(self.number, self._second_number, last, second))
 
     def _report_writes(self) -> None:
-        then = 0.0
+        last_flush = 0.0
         while True:
-            self._written.wait()
-            gevent.sleep(max(LEAST_FLUSH_S, then + FLUSH_S - now()))
-            then = now()
+            self._write_activity.wait()
+            gevent.sleep(max(MIN_FLUSH_DELAY_S, last_flush + FLUSH_EVERY_S - now()))
+            last_flush = now()
             self._flush_writes()
 
     def _flush_writes(self) -> None:
-        self._written.clear()
+        self._write_activity.clear()
         while not self._batch.empty:
             self._worker.send(self._batch.take(self.number, self._worker.offset.seconds))
 
     def _report_pulse(self) -> None:
         while True:
-            flying = self._context.in_flight
-            self._worker.send(Pulse(self.number, self._users, len(flying), self._context.oldest_s(now())))
-            gevent.sleep(PULSE_S)
+            in_flight = self._context.in_flight
+            self._worker.send(Pulse(self.number, self._user_count, len(in_flight), self._context.oldest_s(now())))
+            gevent.sleep(PULSE_EVERY_S)

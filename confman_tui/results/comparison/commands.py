@@ -11,9 +11,9 @@ from pathlib import Path
 from confman_tui.core.errors import EXIT_USAGE, EXIT_WORSE, ExitReason, UsageError, exit_code_of
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.document import comparisons_document
-from confman_tui.results.comparison.model import NotComparableError, RunComparison, Verdict
+from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError, RunComparison
 from confman_tui.results.comparison.table import comparison_markdown, comparison_text
-from confman_tui.results.comparison.words import worse_words
+from confman_tui.results.comparison.words import worse_metrics_text
 from confman_tui.results.formatting import one_line
 from confman_tui.results.store.families import Families
 from confman_tui.results.store.manifest import Manifest
@@ -21,8 +21,8 @@ from confman_tui.results.store.run_store import RunStore, StoredRun, families_in
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import COMPARE, PROGRAM
 
-BETWEEN = ".."
-_USAGE = f"{PROGRAM} {COMPARE} takes two runs, or two labels, as A B or A{BETWEEN}B"
+SIDE_SEPARATOR = ".."
+_USAGE = f"{PROGRAM} {COMPARE} takes two runs, or two labels, as A B or A{SIDE_SEPARATOR}B"
 
 _Key = tuple[str, str, int | None, int]
 """Runs with the same (kind, scenario, payload, step number) are compared."""
@@ -36,7 +36,7 @@ def run_compare(settings: Settings) -> tuple[str, int]:
         raise UsageError("--json and --markdown are mutually exclusive")
     comparisons, problems = compare_all(store, old, new, anyway=settings.anyway)
     for problem in store.problems:
-        _say(problem)
+        _print_error(problem)
     if settings.json:
         text = json.dumps(comparisons_document(comparisons, problems), indent=2)
     elif settings.markdown:
@@ -45,17 +45,17 @@ def run_compare(settings: Settings) -> tuple[str, int]:
         text = comparison_text(comparisons, problems)
     reasons = [ExitReason(EXIT_USAGE, problem) for problem in problems]
     if settings.fail_on == "worse":
-        if worse := worse_words(comparisons):
+        if worse := worse_metrics_text(comparisons):
             reasons.append(ExitReason(EXIT_WORSE, f"worse: {worse}"))
-        unsaid = [one.name for one in comparisons if one.of(Verdict.TOO_FEW)]
+        unsaid = [one.name for one in comparisons if one.with_verdict(ComparisonVerdict.TOO_FEW)]
         if unsaid and not worse:
-            _say(f"--fail-on worse: too few runs to check every metric of {', '.join(unsaid)}")
+            _print_error(f"--fail-on worse: too few runs to check every metric of {', '.join(unsaid)}")
     for reason in reasons:
-        _say(f"{reason.text} (exit code {reason.code})")
+        _print_error(f"{reason.text} (exit code {reason.code})")
     return text, exit_code_of(reasons)
 
 
-def _say(text: str) -> None:
+def _print_error(text: str) -> None:
     sys.stderr.write(f"{PROGRAM}: {text}\n")
 
 
@@ -67,7 +67,7 @@ def compare_all(
     Returns the comparisons and a sentence for each mismatch. Raises UsageError if nothing is comparable.
     """
     families = cache(families_in)
-    before, after = (_by_key(families, side) for side in (old, new))
+    before, after = (_group_by_key(families, side) for side in (old, new))
     if len(before) == 1 and len(after) == 1:
         # whatever they are: if they differ, the error says in what
         return [compare_runs(*before.values(), *after.values(), anyway=anyway)], []
@@ -78,26 +78,28 @@ def compare_all(
         except NotComparableError as error:
             problems.append(str(error))
     for side, runs, others in (("old", before, after), ("new", after, before)):
-        if alone := sorted({_called(key) for key in runs.keys() - others.keys()}):
+        if alone := sorted({_key_text(key) for key in runs.keys() - others.keys()}):
             problems.append(f"only on the {side} side, so not compared: {one_line(', '.join(alone), 400)}")
     if not comparisons:
         raise UsageError("; ".join(problems) or "there is nothing to compare")
     return sorted(comparisons, key=lambda one: one.old.started), problems
 
 
-def _called(key: _Key) -> str:
+def _key_text(key: _Key) -> str:
     kind, scenario, payload, number = key
     of = f" with {payload:,} bytes" if payload is not None else ""
     return f"{scenario or kind}{of}{f' (step {number})' if number > 1 else ''}"
 
 
-def _by_key(families: Callable[[Path], Families], runs: Sequence[StoredRun]) -> dict[_Key, list[StoredRun]]:
+def _group_by_key(families: Callable[[Path], Families], runs: Sequence[StoredRun]) -> dict[_Key, list[StoredRun]]:
     whole: dict[str, StoredRun] = {}
     # Two searches try different rates, so only their results are compared.
     searches = {run.id for run in runs if run.manifest.objective}
     for run in runs:
         if run.id not in whole and run.manifest.parent not in searches:
-            whole |= {one.id: one for one in run.beside(_expanded(families(run.folder.parent), run.manifest))}
+            whole |= {
+                one.id: one for one in run.siblings(_repeats_and_steps(families(run.folder.parent), run.manifest))
+            }
     found: dict[_Key, list[StoredRun]] = {}
     numbers: dict[tuple[str, str, int | None], int] = {}
     for run in sorted(whole.values(), key=lambda run: (run.manifest.started, run.id)):
@@ -115,35 +117,37 @@ def _by_key(families: Callable[[Path], Families], runs: Sequence[StoredRun]) -> 
     return found
 
 
-def _expanded(families: Families, run: Manifest) -> Iterator[Manifest]:
+def _repeats_and_steps(families: Families, run: Manifest) -> Iterator[Manifest]:
     if run.kind not in ("series", "sweep") or run.objective:
-        yield from families.together(run)
+        yield from families.repeats(run)
         return
     steps = families.steps(run)
     if not steps:
         raise UsageError(f"{run.id} is a {run.kind} with no saved step")
     for step in steps:
-        yield from families.together(step)
+        yield from families.repeats(step)
 
 
 def sides_of(store: RunStore, words: Sequence[str]) -> tuple[tuple[StoredRun, ...], tuple[StoredRun, ...]]:
     """Return the old and the new runs that ``A B`` or ``A..B`` names; raises UsageError."""
     if len(words) == 2:
-        return _runs_of(store, words[0]), _runs_of(store, words[1])
-    if len(words) != 1 or BETWEEN not in words[0]:
+        return _find_by_id_or_label(store, words[0]), _find_by_id_or_label(store, words[1])
+    if len(words) != 1 or SIDE_SEPARATOR not in words[0]:
         raise UsageError(_USAGE)
     # a label may itself contain two dots: use the first split for which both sides exist
     word, problems = words[0], []
     for at in range(len(word) - 1):
-        if word[at : at + 2] == BETWEEN:
+        if word[at : at + 2] == SIDE_SEPARATOR:
             try:
-                return _runs_of(store, word[:at], label_first=True), _runs_of(store, word[at + 2 :], label_first=True)
+                return _find_by_id_or_label(store, word[:at], label_first=True), _find_by_id_or_label(
+                    store, word[at + 2 :], label_first=True
+                )
             except UsageError as error:
                 problems.append(error)
     raise problems[0]
 
 
-def _runs_of(store: RunStore, text: str, *, label_first: bool = False) -> tuple[StoredRun, ...]:
+def _find_by_id_or_label(store: RunStore, text: str, *, label_first: bool = False) -> tuple[StoredRun, ...]:
     if not text:
         raise UsageError(_USAGE)
     labelled = store.labelled(text) if store.output_dir.exists() else ()  # a directory needs no output folder

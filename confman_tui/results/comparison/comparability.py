@@ -8,12 +8,12 @@ from enum import Enum, auto
 from confman_tui.results.comparison.model import Side
 from confman_tui.results.formatting import one_line
 from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.watch_words import pace_words
+from confman_tui.results.watch_words import polling_text
 
-_MOST_APART = 0.2
+_KEY_COUNT_TOLERANCE = 0.2
 """Relative tolerance; with more keys, each read takes longer."""
-_SAME_LENGTH = 0.1
-_SAME_MEMORY = 0.05
+_DURATION_TOLERANCE = 0.1
+_MEMORY_TOLERANCE = 0.05
 """Relative tolerance; kernels report slightly different sizes for the same memory."""
 _PACKAGES = ("confman-tui", "locust", "gevent", "geventhttpclient", "python")
 """Packages whose versions may affect the results."""
@@ -22,7 +22,7 @@ _Property = Callable[[Manifest], str | None]
 """Returns one property of a run as text; None if unknown."""
 
 
-class Role(Enum):
+class DifferenceKind(Enum):
     """How a differing property affects a comparison."""
 
     LOAD = auto()
@@ -51,8 +51,8 @@ def _version(package: str) -> _Property:
     return lambda run: run.versions.get(package)
 
 
-_PROPERTIES: dict[Role, dict[str, _Property]] = {
-    Role.LOAD: {
+_PROPERTIES: dict[DifferenceKind, dict[str, _Property]] = {
+    DifferenceKind.LOAD: {
         "scenario": lambda run: run.of_scenario or run.scenario or None,
         "workload": lambda run: run.workload or "built-in",
         "tier": lambda run: run.tier or None,
@@ -67,13 +67,13 @@ _PROPERTIES: dict[Role, dict[str, _Property]] = {
         "--routing": lambda run: run.routing,
         "--keepalive": lambda run: None if run.keepalive_s is None else f"{run.keepalive_s:g} s",
         "--faults": lambda run: run.faults or "none",
-        "watch": lambda run: pace_words(one.poll_s, one.alert_s, one.probe_s) if (one := run.watch) else None,
+        "watch": lambda run: polling_text(one.poll_s, one.alert_s, one.probe_s) if (one := run.watch) else None,
         "--consistency": lambda run: run.cluster.consistency if run.reads else None,
         "machine's cores": lambda run: None if run.machine.cores is None else f"{run.machine.cores}",
         "machine's processor": lambda run: run.machine.model or None,
         "machine's kernel": lambda run: run.machine.kernel or None,
     },
-    Role.CLUSTER: {
+    DifferenceKind.CLUSTER: {
         "system": lambda run: run.cluster.system,
         "cluster": lambda run: "demo" if run.cluster.demo else " ".join(sorted(run.cluster.nodes)) or None,
         "nodes": lambda run: f"{len(run.cluster.nodes)}" if run.cluster.nodes else None,
@@ -83,11 +83,11 @@ _PROPERTIES: dict[Role, dict[str, _Property]] = {
         "round-trip time": lambda run: f"{run.cluster.rtt_ms} ms" if run.cluster.demo else None,
         "relay": lambda run: _on_off(run.cluster.relay) if run.cluster.demo else None,
     },
-    Role.BUILD: {
+    DifferenceKind.BUILD: {
         "server version": lambda run: run.cluster.server_version or None,
         "commit": lambda run: run.git_commit[:10] or None,
     },
-    Role.MINOR: {
+    DifferenceKind.MINOR: {
         "--host": lambda run: None if run.cluster.demo else run.cluster.entry or None,
         "warm-up": lambda run: f"{run.warmup_s:g} s",
         "workers": lambda run: f"{run.workers}",
@@ -105,22 +105,22 @@ def differences(old: Sequence[Manifest], new: Sequence[Manifest], old_side: Side
     are pooled, so they must also agree on the cluster.
     """
     reasons = _load_differences(old, new)
-    for name, describe in _PROPERTIES[Role.CLUSTER].items():
+    for name, describe in _PROPERTIES[DifferenceKind.CLUSTER].items():
         if any(len(_values(describe, side)) > 1 for side in (old, new)):
-            reasons += _unlike({name: describe}, old, new)
-    entries = _apart(old_side.entries_before, new_side.entries_before, _MOST_APART)
+            reasons += _difference_texts({name: describe}, old, new)
+    entries = _pair_if_beyond_tolerance(old_side.entries_before, new_side.entries_before, _KEY_COUNT_TOLERANCE)
     if entries is not None:
         reasons.append(f"keys at start: {entries[0]:,.0f} against {entries[1]:,.0f}")
     return tuple(reasons)
 
 
-def experiment(old: Sequence[Manifest], new: Sequence[Manifest]) -> tuple[str, ...]:
-    return tuple(_unlike(_PROPERTIES[Role.CLUSTER] | _PROPERTIES[Role.BUILD], old, new))
+def cluster_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> tuple[str, ...]:
+    return tuple(_difference_texts(_PROPERTIES[DifferenceKind.CLUSTER] | _PROPERTIES[DifferenceKind.BUILD], old, new))
 
 
-def remarks(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
-    notes = [f"they differ in {reason}" for reason in _unlike(_PROPERTIES[Role.MINOR], old, new)]
-    lengths = _apart(_length(old), _length(new), _SAME_LENGTH)
+def minor_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
+    notes = [f"they differ in {reason}" for reason in _difference_texts(_PROPERTIES[DifferenceKind.MINOR], old, new)]
+    lengths = _pair_if_beyond_tolerance(_mean_duration(old), _mean_duration(new), _DURATION_TOLERANCE)
     if lengths is not None:
         notes.append(
             f"they differ in length: {lengths[0]:.1f} against {lengths[1]:.1f} s; a longer run has a greater maximum"
@@ -128,11 +128,18 @@ def remarks(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
     return notes
 
 
-def differing(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[tuple[Role, str, str, str]]:
+def differing_properties(
+    old: Sequence[Manifest], new: Sequence[Manifest]
+) -> list[tuple[DifferenceKind, str, str, str]]:
     """Return (kind, name, old value, new value) of every property that differs, cluster properties first."""
     return [
-        (role, name, _listed(_values(describe, old)) or "unknown", _listed(_values(describe, new)) or "unknown")
-        for role in (Role.CLUSTER, Role.BUILD, Role.LOAD, Role.MINOR)
+        (
+            role,
+            name,
+            _join_values(_values(describe, old)) or "unknown",
+            _join_values(_values(describe, new)) or "unknown",
+        )
+        for role in (DifferenceKind.CLUSTER, DifferenceKind.BUILD, DifferenceKind.LOAD, DifferenceKind.MINOR)
         for name, describe in _PROPERTIES[role].items()
         if len(_values(describe, (*old, *new))) > 1
     ]
@@ -141,25 +148,29 @@ def differing(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[tuple[Ro
 def same_settings(old: Manifest, new: Manifest) -> bool:
     """Return whether only the build and the number of keys differ, so that a change needs no explanation."""
     sides = [old], [new]
-    return not (_load_differences(*sides) or _unlike(_PROPERTIES[Role.CLUSTER], *sides) or remarks(*sides))
+    return not (
+        _load_differences(*sides)
+        or _difference_texts(_PROPERTIES[DifferenceKind.CLUSTER], *sides)
+        or minor_differences(*sides)
+    )
 
 
 def _load_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
-    reasons = _unlike(_PROPERTIES[Role.LOAD], old, new)
-    memory = _apart(_memory(old), _memory(new), _SAME_MEMORY)
+    reasons = _difference_texts(_PROPERTIES[DifferenceKind.LOAD], old, new)
+    memory = _pair_if_beyond_tolerance(_mean_memory(old), _mean_memory(new), _MEMORY_TOLERANCE)
     if memory is not None:
         reasons.append(f"machine's memory: {memory[0] / 2**30:.1f} against {memory[1] / 2**30:.1f} GiB")
     return reasons
 
 
-def _unlike(properties: dict[str, _Property], old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
+def _difference_texts(properties: dict[str, _Property], old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
     reasons = []
     for name, describe in properties.items():
         before, after = _values(describe, old), _values(describe, new)
         if before and after and len({*before, *after}) > 1:
-            reasons.append(f"{name}: {_listed(before)} against {_listed(after)}")
+            reasons.append(f"{name}: {_join_values(before)} against {_join_values(after)}")
         elif many := next((side for side in (before, after) if len(side) > 1), None):
-            reasons.append(f"{name}: {_listed(many)}")
+            reasons.append(f"{name}: {_join_values(many)}")
     return reasons
 
 
@@ -167,15 +178,15 @@ def _values(describe: _Property, runs: Sequence[Manifest]) -> list[str]:
     return [*dict.fromkeys(filter(None, map(describe, runs)))]
 
 
-def _listed(values: Sequence[str]) -> str:
+def _join_values(values: Sequence[str]) -> str:
     return " and ".join(one_line(value, 200) for value in values)
 
 
-def _memory(runs: Sequence[Manifest]) -> float | None:
+def _mean_memory(runs: Sequence[Manifest]) -> float | None:
     return _mean([run.machine.memory_bytes for run in runs])
 
 
-def _length(runs: Sequence[Manifest]) -> float | None:
+def _mean_duration(runs: Sequence[Manifest]) -> float | None:
     return _mean([run.duration_s for run in runs if not run.objective and run.kind != "drill"])
 
 
@@ -184,7 +195,7 @@ def _mean(values: Sequence[float | None]) -> float | None:
     return sum(known) / len(known) if known else None
 
 
-def _apart(old: float | None, new: float | None, most: float) -> tuple[float, float] | None:
-    if old is None or new is None or max(old, new) <= min(old, new) * (1 + most):
+def _pair_if_beyond_tolerance(old: float | None, new: float | None, tolerance: float) -> tuple[float, float] | None:
+    if old is None or new is None or max(old, new) <= min(old, new) * (1 + tolerance):
         return None
     return old, new

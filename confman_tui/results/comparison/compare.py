@@ -6,24 +6,30 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.comparison.comparability import differences, experiment, remarks
-from confman_tui.results.comparison.judging import judged
+from confman_tui.results.comparison.comparability import cluster_differences, differences, minor_differences
+from confman_tui.results.comparison.judging import compare_metrics
 from confman_tui.results.comparison.metrics import (
     ELECTIONS,
     METRICS,
-    OF_ALL,
-    OF_READS,
-    OF_WRITES,
+    OVERALL_LATENCIES,
+    READ_LATENCIES,
+    WRITE_LATENCIES,
     Sample,
     repetition_samples,
     round_sample,
     run_sample,
 )
-from confman_tui.results.comparison.model import Metric, NotComparableError, RunComparison, Side, Verdict
+from confman_tui.results.comparison.model import (
+    ComparedMetric,
+    ComparisonVerdict,
+    NotComparableError,
+    RunComparison,
+    Side,
+)
 from confman_tui.results.files.output_folder import LeftOutError
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillRound, ScenarioResult
-from confman_tui.results.statistics.joint_test import can_differ
+from confman_tui.results.statistics.joint_test import has_enough_runs
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import StoredRun
 from confman_tui.results.verdict import State, label_of
@@ -49,26 +55,34 @@ def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: 
     Each run or drill round is one sample. Damaged or stopped runs are left out with a note if there are others. Raises
     NotComparableError unless ``anyway`` is set, and UsageError for unusable sides.
     """
-    _check(old, new)
-    before, after = _pooled(old), _pooled(new)
+    _validate_sides(old, new)
+    before, after = _pool_runs(old), _pool_runs(new)
     old_side, new_side = _side(before), _side(after)
     name = _name(before, after)
-    reasons = [*differences(before.manifests, after.manifests, old_side, new_side), *_drill_faults(before, after)]
+    reasons = [
+        *differences(before.manifests, after.manifests, old_side, new_side),
+        *_drill_fault_differences(before, after),
+    ]
     if reasons and not anyway:
         raise NotComparableError(name, reasons)
     metrics = _metrics(before, after)
-    notes = [*before.notes, *after.notes, *remarks(before.manifests, after.manifests), *_lost_writes(before, after)]
+    notes = [
+        *before.notes,
+        *after.notes,
+        *minor_differences(before.manifests, after.manifests),
+        *_lost_writes_note(before, after),
+    ]
     if not _is_drill(before) and before.faults and after.faults and before.faults != after.faults:
         metrics = [metric for metric in metrics if metric not in ELECTIONS]
         notes.append(
             f"the elections are of different faults ({_faults(before)} against {_faults(after)}): not compared"
         )
     if not (_is_drill(before) or before.manifests[0].objective):
-        notes += _left_out(metrics)
-    compared = judged(metrics, *([sample.figures for sample in side.samples] for side in (before, after)))
-    if any(one.verdict is Verdict.TOO_FEW for one in compared):
-        notes.append(_too_few(old_side, new_side))
-    changed = tuple(one for one in experiment(before.manifests, after.manifests) if one not in reasons)
+        notes += _omitted_percentiles_note(metrics)
+    compared = compare_metrics(metrics, *([sample.values for sample in side.samples] for side in (before, after)))
+    if any(one.verdict is ComparisonVerdict.TOO_FEW for one in compared):
+        notes.append(_too_few_runs_note(old_side, new_side))
+    changed = tuple(one for one in cluster_differences(before.manifests, after.manifests) if one not in reasons)
     failures = (*_failures("old", old), *_failures("new", new))
     remarked = tuple(dict.fromkeys(notes))
     return RunComparison(name, old_side, new_side, compared, tuple(reasons), remarked, changed, failures)
@@ -80,7 +94,7 @@ def _failures(side: str, runs: Sequence[StoredRun]) -> list[str]:
     return [f"{len(failed)} of {len(runs)} {side} runs failed: {why}"] if failed else []
 
 
-def _check(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
+def _validate_sides(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
     if not old or not new:
         raise UsageError("a comparison needs a run on each side")
     earlier = {(run.id, run.manifest.origin) for run in old}  # directories of different runs may have one name
@@ -97,7 +111,7 @@ def _check(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
         )
 
 
-def _pooled(runs: Sequence[StoredRun]) -> _Pooled:
+def _pool_runs(runs: Sequence[StoredRun]) -> _Pooled:
     pooled, left_out = _Pooled(), list[str]()
     for run in sorted(runs, key=lambda one: one.manifest.started):
         try:
@@ -110,7 +124,7 @@ def _pooled(runs: Sequence[StoredRun]) -> _Pooled:
     if not pooled.manifests:
         raise UsageError("; ".join(left_out))
     pooled.notes += left_out
-    whole = [sample for sample in pooled.samples if sample.whole]
+    whole = [sample for sample in pooled.samples if sample.completed]
     if 0 < len(whole) < len(pooled.samples):
         left = len(pooled.samples) - len(whole)
         pooled.notes.append(
@@ -133,7 +147,7 @@ def _add_scenario(pooled: _Pooled, run: StoredRun) -> None:
     pooled.samples += samples
     pooled.histograms.append(result.outcome.histogram)
     pooled.faults |= {str(one.fault.kind) if one.fault else "" for one in result.elections if not one.stalled}
-    pooled.notes += _weak_points(run.id, result)
+    pooled.notes += _reliability_notes(run.id, result)
     if result.verification is not None:
         pooled.lost += result.verification.lost + result.verification.diverged
 
@@ -146,7 +160,7 @@ def _add_capacity(pooled: _Pooled, run: StoredRun) -> None:
     pooled.manifests.append(run.manifest)
     figures = {"capacity_rps": found.rps or 0}
     pooled.samples.append(Sample(figures, run.manifest.started, results[0].entries_before, not series.stopped_early))
-    pooled.notes += [f"{run.id}: {found.sentence}"] * (found.at_least or not found.confirmed)
+    pooled.notes += [f"{run.id}: {found.sentence}"] * (found.is_lower_bound or not found.confirmed)
     pooled.lost += sum(one.verification.lost + one.verification.diverged for one in results if one.verification)
 
 
@@ -162,7 +176,7 @@ def _add_drill(pooled: _Pooled, run: StoredRun) -> None:
         pooled.lost += ended.verification.lost + ended.verification.diverged
 
 
-def _weak_points(id: str, result: ScenarioResult) -> list[str]:
+def _reliability_notes(id: str, result: ScenarioResult) -> list[str]:
     notes = []
     if result.generator_bound is not None:
         notes.append(f"{id}: the generator, not the cluster, was the limit: {result.generator_bound.reason}")
@@ -184,7 +198,7 @@ def _side(pooled: _Pooled) -> Side:
         runs=len(pooled.samples),
         started=pooled.manifests[0].started,
         entries_before=sum(entries) / len(entries) if entries else None,
-        counted="round" if _is_drill(pooled) else "run",
+        sample_kind="round" if _is_drill(pooled) else "run",
         manifests=tuple(pooled.manifests),
         histograms=tuple(pooled.histograms),
     )
@@ -195,17 +209,17 @@ def _name(before: _Pooled, after: _Pooled) -> str:
     return " against ".join(dict.fromkeys(one_line(name, 60) for name in names))
 
 
-def _metrics(before: _Pooled, after: _Pooled) -> list[Metric]:
+def _metrics(before: _Pooled, after: _Pooled) -> list[ComparedMetric]:
     """Return the metrics with a value on at least one side. Reads and writes are separate if every run has both, since
     a combined percentile mostly reflects their proportion."""
     samples = (*before.samples, *after.samples)
-    there = {name for sample in samples for name, value in sample.figures.items() if value is not None}
-    apart = all(sample.figures.get("reads_p50_us") and sample.figures.get("writes_p50_us") for sample in samples)
-    left_out = OF_ALL if apart else (*OF_READS, *OF_WRITES)
+    there = {name for sample in samples for name, value in sample.values.items() if value is not None}
+    apart = all(sample.values.get("reads_p50_us") and sample.values.get("writes_p50_us") for sample in samples)
+    left_out = OVERALL_LATENCIES if apart else (*READ_LATENCIES, *WRITE_LATENCIES)
     return [metric for metric in METRICS if metric.name in there and metric not in left_out]
 
 
-def _drill_faults(before: _Pooled, after: _Pooled) -> list[str]:
+def _drill_fault_differences(before: _Pooled, after: _Pooled) -> list[str]:
     if not _is_drill(before) or before.faults == after.faults:
         return []
     return [f"faults: {_faults(before)} against {_faults(after)}"]
@@ -215,25 +229,25 @@ def _faults(pooled: _Pooled) -> str:
     return " and ".join(sorted(fault or "no injected fault" for fault in pooled.faults))
 
 
-def _lost_writes(before: _Pooled, after: _Pooled) -> list[str]:
+def _lost_writes_note(before: _Pooled, after: _Pooled) -> list[str]:
     """Report any lost write: unlike other metrics, lost writes have no noise."""
     if not (before.lost or after.lost):
         return []
     return [f"acknowledged writes that were lost, or diverged: {before.lost:,} before, {after.lost:,} now"]
 
 
-def _left_out(metrics: Sequence[Metric]) -> list[str]:
+def _omitted_percentiles_note(metrics: Sequence[ComparedMetric]) -> list[str]:
     shown = {metric.name for metric in metrics}
-    kinds = zip(OF_ALL, OF_READS, OF_WRITES, strict=True)
-    missing = [same[0].words for same in kinds if shown.isdisjoint(metric.name for metric in same)]
+    kinds = zip(OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES, strict=True)
+    missing = [same[0].label for same in kinds if shown.isdisjoint(metric.name for metric in same)]
     return [f"left out: {', '.join(missing)}: with so few requests it equals the maximum"] if missing else []
 
 
-def _too_few(old: Side, new: Side) -> str:
-    if can_differ(old.runs, new.runs):
+def _too_few_runs_note(old: Side, new: Side) -> str:
+    if has_enough_runs(old.runs, new.runs):
         return "too few runs have some of the metrics: four per side can show a difference"
-    one, other = (f"{side.runs} {side.counted}{'s' * (side.runs != 1)}" for side in (old, new))
-    repeat = " (--repeat 5)" if old.counted == "run" else ""
+    one, other = (f"{side.runs} {side.sample_kind}{'s' * (side.runs != 1)}" for side in (old, new))
+    repeat = " (--repeat 5)" if old.sample_kind == "run" else ""
     return (
         f"{one} against {other}: most changes can't be distinguished from chance; four per side can show them, "
         f"five{repeat} find 10 %"

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from confman_tui import __version__
-from confman_tui.results.comparison.model import MetricComparison, RunComparison, Side, Verdict
+from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison, Side
 from confman_tui.results.comparison.words import summary
 from confman_tui.results.formatting import iso, rounded
 
@@ -30,8 +30,8 @@ def comparison_document(comparison: RunComparison) -> dict[str, Any]:
         "not_comparable": list(comparison.not_comparable),
         "experiment": list(comparison.experiment),
         "summary": summary(comparison),
-        "worse": [one.metric.name for one in comparison.of(Verdict.WORSE)],
-        "better": [one.metric.name for one in comparison.of(Verdict.BETTER)],
+        "worse": [one.metric.name for one in comparison.with_verdict(ComparisonVerdict.WORSE)],
+        "better": [one.metric.name for one in comparison.with_verdict(ComparisonVerdict.BETTER)],
         "metrics": [_metric(one) for one in comparison.metrics],
         "notes": [*comparison.failures, *comparison.notes],
     }
@@ -64,7 +64,7 @@ def _metric(compared: MetricComparison) -> dict[str, Any]:
         "change": rounded(compared.change),
         "change_low": rounded(compared.change_low),
         "change_high": rounded(compared.change_high),
-        "least_change": compared.metric.least,
+        "least_change": compared.metric.min_change,
         "p": rounded(compared.p),
         "p_together": rounded(compared.p_together),
         "verdict": str(compared.verdict),

@@ -6,13 +6,15 @@ from collections.abc import Sequence
 from dataclasses import replace
 from statistics import fmean, median
 
-from confman_tui.results.comparison.metrics import Figures
-from confman_tui.results.comparison.model import Method, Metric, MetricComparison, Verdict
-from confman_tui.results.statistics.joint_test import ERROR_RATE, Measured, can_differ, chances_together
+from confman_tui.results.comparison.metrics import MetricValues
+from confman_tui.results.comparison.model import ComparedMetric, ComparisonVerdict, MetricComparison, SignificanceTest
+from confman_tui.results.statistics.joint_test import ERROR_RATE, MetricSamples, adjusted_p_values, has_enough_runs
 from confman_tui.results.statistics.two_samples import Shift, mann_whitney, welch
 
 
-def judged(metrics: Sequence[Metric], old: Sequence[Figures], new: Sequence[Figures]) -> tuple[MetricComparison, ...]:
+def compare_metrics(
+    metrics: Sequence[ComparedMetric], old: Sequence[MetricValues], new: Sequence[MetricValues]
+) -> tuple[MetricComparison, ...]:
     """Compare the old and new samples metric by metric.
 
     A metric is better or worse if its own test and interval show a change, the joint test of all metrics confirms it
@@ -20,38 +22,41 @@ def judged(metrics: Sequence[Metric], old: Sequence[Figures], new: Sequence[Figu
     samples for the joint test, only means are checked, by Welch's test, at the same error rate.
     """
     shifts = [_shift(metric, _values(metric, old), _values(metric, new)) for metric in metrics]
-    if can_differ(len(old), len(new)):
+    if has_enough_runs(len(old), len(new)):
         measured = [
-            Measured(
-                tuple(row.get(metric.name) for row in (*old, *new)), metric.least, metric.is_relative, metric.weight
+            MetricSamples(
+                tuple(row.get(metric.name) for row in (*old, *new)),
+                metric.min_change,
+                metric.is_relative,
+                metric.weight,
             )
             for metric in metrics
         ]
-        together: list[float | None] = [*chances_together(measured, len(old))]
+        together: list[float | None] = [*adjusted_p_values(measured, len(old))]
     else:
-        together = _holm(metrics, shifts)
+        together = _holm_corrected_p(metrics, shifts)
     return tuple(
-        _compared(metric, _values(metric, old), _values(metric, new), shift, chance)
+        _compare_metric(metric, _values(metric, old), _values(metric, new), shift, chance)
         for metric, shift, chance in zip(metrics, shifts, together, strict=True)
     )
 
 
-def _values(metric: Metric, rows: Sequence[Figures]) -> tuple[float, ...]:
+def _values(metric: ComparedMetric, rows: Sequence[MetricValues]) -> tuple[float, ...]:
     return tuple(value for row in rows if (value := row.get(metric.name)) is not None)
 
 
-def _shift(metric: Metric, old: Sequence[float], new: Sequence[float]) -> Shift | None:
+def _shift(metric: ComparedMetric, old: Sequence[float], new: Sequence[float]) -> Shift | None:
     if not old or not new:
         return None
-    return welch(old, new) if metric.method is Method.WELCH else mann_whitney(old, new)
+    return welch(old, new) if metric.method is SignificanceTest.WELCH else mann_whitney(old, new)
 
 
-def _holm(metrics: Sequence[Metric], shifts: Sequence[Shift | None]) -> list[float | None]:
+def _holm_corrected_p(metrics: Sequence[ComparedMetric], shifts: Sequence[Shift | None]) -> list[float | None]:
     """Correct the p-values of the means for multiple tests (S. Holm, Scandinavian Journal of Statistics 6, 1979)."""
     known = sorted(
         (shift.p, at)
         for at, (metric, shift) in enumerate(zip(metrics, shifts, strict=True))
-        if metric.method is Method.WELCH and shift is not None and shift.p is not None
+        if metric.method is SignificanceTest.WELCH and shift is not None and shift.p is not None
     )
     found: list[float | None] = [None] * len(metrics)
     highest = 0.0
@@ -60,11 +65,11 @@ def _holm(metrics: Sequence[Metric], shifts: Sequence[Shift | None]) -> list[flo
     return found
 
 
-def _compared(
-    metric: Metric, old: tuple[float, ...], new: tuple[float, ...], shift: Shift | None, together: float | None
+def _compare_metric(
+    metric: ComparedMetric, old: tuple[float, ...], new: tuple[float, ...], shift: Shift | None, together: float | None
 ) -> MetricComparison:
-    middle = fmean if metric.method is Method.WELCH else median
-    if metric.method is Method.MANN_WHITNEY and not can_differ(len(old), len(new)):
+    middle = fmean if metric.method is SignificanceTest.WELCH else median
+    if metric.method is SignificanceTest.MANN_WHITNEY and not has_enough_runs(len(old), len(new)):
         # there may be few samples in total, or few with this metric
         together = None
     compared = MetricComparison(
@@ -78,7 +83,7 @@ def _compared(
         shift_high=shift.high if shift else None,
         p=shift.p if shift else None,
         p_together=together,
-        verdict=Verdict.TOO_FEW,
+        verdict=ComparisonVerdict.TOO_FEW,
     )
     return _with_verdict(compared, shift)
 
@@ -96,9 +101,9 @@ def _with_verdict(compared: MetricComparison, shift: Shift | None) -> MetricComp
     if shift is None or shift.p is None or together is None:
         return _including_zero(compared)
     # a change from zero can't be given as a share, so any change counts
-    matters = change is None or abs(change) >= compared.metric.least
+    matters = change is None or abs(change) >= compared.metric.min_change
     matters &= max(compared.old or 0.0, compared.new or 0.0) >= compared.metric.floor
-    if not (shift.is_certain and together <= ERROR_RATE and matters):
-        return replace(_including_zero(compared), verdict=Verdict.NO_DIFFERENCE)
+    if not (shift.is_significant and together <= ERROR_RATE and matters):
+        return replace(_including_zero(compared), verdict=ComparisonVerdict.NO_DIFFERENCE)
     better = (shift.size > 0) == compared.metric.more_is_better
-    return replace(compared, verdict=Verdict.BETTER if better else Verdict.WORSE)
+    return replace(compared, verdict=ComparisonVerdict.BETTER if better else ComparisonVerdict.WORSE)

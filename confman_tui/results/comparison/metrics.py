@@ -8,26 +8,26 @@ from statistics import median
 
 from confman_tui.cluster.elections import Election
 from confman_tui.core.percentiles import is_greatest, nearest_ranks
-from confman_tui.load.histogram import slots_of
+from confman_tui.load.histogram import decode_buckets
 from confman_tui.load.run_model import RunOutcome
-from confman_tui.results.comparison.model import Method, Metric, Unit
+from confman_tui.results.comparison.model import ComparedMetric, ComparisonUnit, SignificanceTest
 from confman_tui.results.model import DrillRound, Repetition, ScenarioResult
-from confman_tui.results.statistics.drill_rounds import figures_of
+from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.tables.election_words import STEP_NAMES
 
-LEAST = 0.01
+MIN_CHANGE = 0.01
 """The smallest relative change of throughput or median that counts, however significant."""
-LEAST_OF_TAIL = 0.05
+MIN_TAIL_CHANGE = 0.05
 """The smallest relative change that counts for tail latencies and election steps."""
-LEAST_OF_FAILURES = 0.001
+MIN_FAILURE_CHANGE = 0.001
 """The smallest change of failures that counts, as a share of all requests."""
 
-LESSER = 0.8
+SECONDARY_WEIGHT = 0.8
 """The many secondary metrics weigh less in the joint test, so that they don't hide a change in the main ones."""
 
 _PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p999": 99.9}
-_WORDS = {"p999": "p99.9"}
-_STEPS = {
+_PERCENTILE_LABELS = {"p999": "p99.9"}
+_ELECTION_STEP_LABELS = {
     "detect_s": STEP_NAMES["detected_s"],
     "claim_s": STEP_NAMES["claim_s"],
     "elect_s": STEP_NAMES["serving_s"],
@@ -37,38 +37,49 @@ _STEPS = {
 }
 
 
-def _latencies(kind: str) -> tuple[Metric, ...]:
+def _latency_metrics(kind: str) -> tuple[ComparedMetric, ...]:
     said = f"{kind} " if kind else ""
     return tuple(
-        Metric(
+        ComparedMetric(
             name=f"{kind}_{name}_us" if kind else f"{name}_us",
-            words=said + _WORDS.get(name, name),
-            unit=Unit.MICROSECONDS,
-            least=LEAST if name == "p50" else LEAST_OF_TAIL,
-            weight=1.0 if name in ("p50", "p99") else LESSER,
+            label=said + _PERCENTILE_LABELS.get(name, name),
+            unit=ComparisonUnit.MICROSECONDS,
+            min_change=MIN_CHANGE if name == "p50" else MIN_TAIL_CHANGE,
+            weight=1.0 if name in ("p50", "p99") else SECONDARY_WEIGHT,
         )
         for name in (*_PERCENTILES, "max")
     )
 
 
-THROUGHPUT = Metric("rps", "throughput", Unit.PER_SECOND, LEAST, more_is_better=True, method=Method.WELCH)
-CAPACITY = Metric("capacity_rps", "capacity", Unit.PER_SECOND, LEAST_OF_TAIL, more_is_better=True, method=Method.WELCH)
-FAILED = Metric("failed", "failed", Unit.SHARE, LEAST_OF_FAILURES)
-OF_ALL = _latencies("")
-OF_READS = _latencies("reads")
-OF_WRITES = _latencies("writes")
-ELECTIONS = tuple(
-    Metric(
-        *(name, words, Unit.SECONDS, LEAST_OF_TAIL),
-        weight=1.0 if name in ("elect_s", "without_writes_s") else LESSER,
-    )
-    for name, words in _STEPS.items()
+THROUGHPUT = ComparedMetric(
+    "rps", "throughput", ComparisonUnit.PER_SECOND, MIN_CHANGE, more_is_better=True, method=SignificanceTest.WELCH
 )
-STALL = Metric("client_stall_s", "client stall", Unit.SECONDS, LEAST_OF_TAIL, weight=LESSER, floor=0.3)
+CAPACITY = ComparedMetric(
+    "capacity_rps",
+    "capacity",
+    ComparisonUnit.PER_SECOND,
+    MIN_TAIL_CHANGE,
+    more_is_better=True,
+    method=SignificanceTest.WELCH,
+)
+FAILED = ComparedMetric("failed", "failed", ComparisonUnit.SHARE, MIN_FAILURE_CHANGE)
+OVERALL_LATENCIES = _latency_metrics("")
+READ_LATENCIES = _latency_metrics("reads")
+WRITE_LATENCIES = _latency_metrics("writes")
+ELECTIONS = tuple(
+    ComparedMetric(
+        *(name, words, ComparisonUnit.SECONDS, MIN_TAIL_CHANGE),
+        weight=1.0 if name in ("elect_s", "without_writes_s") else SECONDARY_WEIGHT,
+    )
+    for name, words in _ELECTION_STEP_LABELS.items()
+)
+STALL = ComparedMetric(
+    "client_stall_s", "client stall", ComparisonUnit.SECONDS, MIN_TAIL_CHANGE, weight=SECONDARY_WEIGHT, floor=0.3
+)
 """A shorter stall is only the slowest request, which is compared as the maximum latency."""
-METRICS = (CAPACITY, THROUGHPUT, *OF_ALL, *OF_READS, *OF_WRITES, FAILED, *ELECTIONS, STALL)
+METRICS = (CAPACITY, THROUGHPUT, *OVERALL_LATENCIES, *READ_LATENCIES, *WRITE_LATENCIES, FAILED, *ELECTIONS, STALL)
 
-Figures = Mapping[str, float | None]
+MetricValues = Mapping[str, float | None]
 """Values by metric name, each in the metric's unit; None or missing if unknown."""
 
 
@@ -76,12 +87,12 @@ Figures = Mapping[str, float | None]
 class Sample:
     """One sample of all metrics: a run, or a round of a drill."""
 
-    figures: Figures
+    values: MetricValues
     started: float
     """In seconds since the epoch."""
     entries_before: int | None
     """Keys in the cluster at the start; None if unknown."""
-    whole: bool = True
+    completed: bool = True
 
 
 def run_sample(result: ScenarioResult) -> Sample:
@@ -92,11 +103,11 @@ def run_sample(result: ScenarioResult) -> Sample:
         "rps": outcome.rps,
         STALL.name: outcome.client_stall_s,
         "failed": _share(outcome.failures, outcome.requests),
-        **_of_all(outcome),
-        **_of_kinds(outcome),
-        **_of_elections(elections),
+        **_overall_latencies(outcome),
+        **_read_write_latencies(outcome),
+        **_election_medians(elections),
     }
-    return Sample(figures, outcome.started, _known(result.entries_before), not outcome.stopped_early)
+    return Sample(figures, outcome.started, _none_if_negative(result.entries_before), not outcome.stopped_early)
 
 
 def repetition_samples(result: ScenarioResult) -> tuple[Sample, ...]:
@@ -114,19 +125,19 @@ def _repetition_sample(result: ScenarioResult, run: Repetition) -> Sample:
         "failed": _share(run.failures, run.requests),
         "p50_us": run.p50_us,
         "max_us": run.max_us,
-        **_of_elections([one for one in result.elections if first <= one.origin <= last]),
+        **_election_medians([one for one in result.elections if first <= one.origin <= last]),
     }
     for name in ("p95", "p99"):
         greatest = is_greatest(_PERCENTILES[name], run.requests - run.failures)
         figures[f"{name}_us"] = None if greatest else getattr(run, f"{name}_us")
-    return Sample(figures, run.started, _known(run.entries_before), not run.stopped_early)
+    return Sample(figures, run.started, _none_if_negative(run.entries_before), not run.stopped_early)
 
 
 def round_sample(round_: DrillRound, started: float, entries_before: int | None) -> Sample:
-    return Sample(figures_of(round_), round_.fault.at if round_.fault else started, entries_before)
+    return Sample(round_metrics(round_), round_.fault.at if round_.fault else started, entries_before)
 
 
-def _of_all(outcome: RunOutcome) -> dict[str, float | None]:
+def _overall_latencies(outcome: RunOutcome) -> dict[str, float | None]:
     """Return the percentiles, with None for those that equal the maximum because of too few requests."""
     ok = outcome.reads_ok + outcome.writes_ok
     figures: dict[str, float | None] = {
@@ -136,13 +147,13 @@ def _of_all(outcome: RunOutcome) -> dict[str, float | None]:
     return {**figures, "max_us": outcome.max_us}
 
 
-def _of_kinds(outcome: RunOutcome) -> dict[str, float | None]:
+def _read_write_latencies(outcome: RunOutcome) -> dict[str, float | None]:
     if not (outcome.reads_ok and outcome.writes_ok and outcome.read_histogram and outcome.write_histogram):
         return {}
     figures: dict[str, float | None] = {}
     for kind, text in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
         try:
-            slots = slots_of(text)
+            slots = decode_buckets(text)
         except Exception:
             # The library may raise anything for a damaged text. The overall latencies can still be compared.
             return {}
@@ -155,11 +166,11 @@ def _of_kinds(outcome: RunOutcome) -> dict[str, float | None]:
     return figures
 
 
-def _of_elections(elections: list[Election]) -> dict[str, float | None]:
+def _election_medians(elections: list[Election]) -> dict[str, float | None]:
     """Return the median of each step: a run is one sample, however many elections it had."""
-    rounds = [figures_of(DrillRound(1, 1, one.fault, True, "", one)) for one in elections if not one.stalled]
+    rounds = [round_metrics(DrillRound(1, 1, one.fault, True, "", one)) for one in elections if not one.stalled]
     found: dict[str, float | None] = {}
-    for name in _STEPS:
+    for name in _ELECTION_STEP_LABELS:
         values = [value for row in rounds if (value := row[name]) is not None]
         found[name] = median(values) if values else None
     return found
@@ -169,5 +180,5 @@ def _share(part: int, whole: int) -> float | None:
     return part / whole if whole else None
 
 
-def _known(entries: int) -> int | None:
+def _none_if_negative(entries: int) -> int | None:
     return entries if entries >= 0 else None

@@ -10,7 +10,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.results.store.manifest import Manifest
 
 
-class Verdict(StrEnum):
+class ComparisonVerdict(StrEnum):
     """Whether a metric got better or worse."""
 
     BETTER = "better"
@@ -21,7 +21,7 @@ class Verdict(StrEnum):
     """No change, however great, could be distinguished from chance."""
 
 
-class Unit(StrEnum):
+class ComparisonUnit(StrEnum):
     """The unit in which a compared metric is stored."""
 
     PER_SECOND = "req/s"
@@ -31,7 +31,7 @@ class Unit(StrEnum):
     """A share of all requests: 0.01 is 1 %."""
 
 
-class Method(StrEnum):
+class SignificanceTest(StrEnum):
     """The statistical test for a single metric."""
 
     WELCH = "Welch"
@@ -41,16 +41,16 @@ class Method(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Metric:
+class ComparedMetric:
     """A metric to compare, with the rules for what counts as a change."""
 
     name: str
-    words: str
-    unit: Unit
-    least: float
+    label: str
+    unit: ComparisonUnit
+    min_change: float
     """A share of the old value (0.05 is 5 %) or, for `ComparisonUnit.SHARE`, a difference."""
     more_is_better: bool = False
-    method: Method = Method.MANN_WHITNEY
+    method: SignificanceTest = SignificanceTest.MANN_WHITNEY
     weight: float = 1.0
     """The weight in the joint test of all metrics."""
     floor: float = 0.0
@@ -58,14 +58,14 @@ class Metric:
 
     @property
     def is_relative(self) -> bool:
-        return self.unit is not Unit.SHARE
+        return self.unit is not ComparisonUnit.SHARE
 
 
 @dataclass(frozen=True, slots=True)
 class MetricComparison:
     """The comparison of one metric: old, new, change, interval, verdict."""
 
-    metric: Metric
+    metric: ComparedMetric
     old_values: tuple[float, ...]
     new_values: tuple[float, ...]
     """One value per run or drill round that has the metric."""
@@ -81,7 +81,7 @@ class MetricComparison:
     """The probability of such a change by chance, for this metric alone; None with too few values."""
     p_together: float | None
     """`p` corrected for all compared metrics, which decides the verdict; None if it can't be computed."""
-    verdict: Verdict
+    verdict: ComparisonVerdict
 
     @property
     def change(self) -> float | None:
@@ -117,7 +117,7 @@ class Side:
     """When the first of them began, in seconds since the epoch."""
     entries_before: float | None
     """The mean number of keys at the start of a run; None if unknown."""
-    counted: str = "run"
+    sample_kind: str = "run"
     """``run``, or ``round`` for a drill."""
     manifests: tuple[Manifest, ...] = ()
     histograms: tuple[str, ...] = ()
@@ -148,7 +148,7 @@ class RunComparison:
     failures: tuple[str, ...] = ()
     """A sentence for each side with failed runs, which no gain in speed makes up for."""
 
-    def of(self, verdict: Verdict) -> tuple[MetricComparison, ...]:
+    def with_verdict(self, verdict: ComparisonVerdict) -> tuple[MetricComparison, ...]:
         return tuple(one for one in self.metrics if one.verdict is verdict)
 
     def metric(self, name: str) -> MetricComparison | None:
@@ -156,7 +156,7 @@ class RunComparison:
 
     @property
     def is_worse(self) -> bool:
-        return bool(self.of(Verdict.WORSE))
+        return bool(self.with_verdict(ComparisonVerdict.WORSE))
 
 
 class NotComparableError(UsageError):

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from confman_tui.results.comparison.model import RunComparison, Verdict
+from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
 from confman_tui.results.comparison.words import (
-    ABOUT,
-    change_words,
-    figure,
-    interval_words,
-    metric_words,
-    side_words,
+    LEGEND,
+    change_text,
+    format_value,
+    interval_text,
+    metric_with_unit,
+    side_text,
     summary,
 )
 from confman_tui.results.formatting import wrapped
@@ -20,7 +20,7 @@ from confman_tui.results.tables.markdown import as_markdown
 from confman_tui.results.tables.model import Table, Tone
 
 _HEADING = ("metric", "old", "new", "change", "95 % interval", "verdict")
-_TONES: dict[Verdict, Tone] = {Verdict.BETTER: "good", Verdict.WORSE: "bad"}
+_TONES: dict[ComparisonVerdict, Tone] = {ComparisonVerdict.BETTER: "good", ComparisonVerdict.WORSE: "bad"}
 NOT_COMPARABLE = "NOT COMPARABLE, compared anyway"
 
 
@@ -29,27 +29,27 @@ def comparison_text(comparisons: Sequence[RunComparison], problems: Sequence[str
     blocks = [_block(one) for one in comparisons]
     if problems:
         blocks.append("\n".join(map(wrapped, problems)))
-    return "\n\n".join([*blocks, "\n".join(map(wrapped, ABOUT))])
+    return "\n\n".join([*blocks, "\n".join(map(wrapped, LEGEND))])
 
 
 def _block(comparison: RunComparison) -> str:
-    return "\n".join([*map(wrapped, opening(comparison)), comparison_table(comparison).text()])
+    return "\n".join([*map(wrapped, intro_lines(comparison)), comparison_table(comparison).text()])
 
 
-def opening(comparison: RunComparison) -> list[str]:
+def intro_lines(comparison: RunComparison) -> list[str]:
     unlike = [f"{NOT_COMPARABLE}: {'; '.join(comparison.not_comparable)}"] * bool(comparison.not_comparable)
     changed = [f"what differed: {'; '.join(comparison.experiment)}"] * bool(comparison.experiment)
-    sides = side_words("old", comparison.old), side_words("new", comparison.new)
+    sides = side_text("old", comparison.old), side_text("new", comparison.new)
     return [summary(comparison), *sides, *changed, *unlike, *comparison.failures]
 
 
 def comparison_table(comparison: RunComparison) -> Table:
     """Tabulate each metric's change; interval and verdict are omitted if there are too few runs for any."""
-    columns = 4 if all(one.verdict is Verdict.TOO_FEW for one in comparison.metrics) else len(_HEADING)
+    columns = 4 if all(one.verdict is ComparisonVerdict.TOO_FEW for one in comparison.metrics) else len(_HEADING)
     rows = [
         (
-            *(metric_words(one), figure(one.old, one.metric.unit), figure(one.new, one.metric.unit)),
-            *(change_words(one), interval_words(one), str(one.verdict)),
+            *(metric_with_unit(one), format_value(one.old, one.metric.unit), format_value(one.new, one.metric.unit)),
+            *(change_text(one), interval_text(one), str(one.verdict)),
         )[:columns]
         for one in comparison.metrics
     ]
@@ -59,7 +59,7 @@ def comparison_table(comparison: RunComparison) -> Table:
 
 def comparison_tables(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> list[Table]:
     """Return the tables for a report, each with its intro lines and legend as notes."""
-    tables = [replace(comparison_table(one), notes=(*opening(one), *one.notes, *ABOUT)) for one in comparisons]
+    tables = [replace(comparison_table(one), notes=(*intro_lines(one), *one.notes, *LEGEND)) for one in comparisons]
     return [table for table in (*tables, Table("Not compared", (), (), problems)) if table]
 
 

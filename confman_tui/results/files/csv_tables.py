@@ -13,13 +13,13 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from itertools import islice
 
-from confman_tui.core.saved_text import decoded
+from confman_tui.core.saved_text import decode_text
 from confman_tui.results.formatting import one_line
 
 _SEPARATORS = ",;\t|"
-_ROWS_ABOVE = 20
-_BLANKS = " \u00a0\u202f'\u2019"
-_NUMBER = re.compile(rf"[+-]?\d[\d.,{_BLANKS}]*([eE][+-]?\d+)?")
+_MAX_ROWS_ABOVE_HEADING = 20
+_DIGIT_GROUP_SEPARATORS = " \u00a0\u202f'\u2019"
+_NUMBER = re.compile(rf"[+-]?\d[\d.,{_DIGIT_GROUP_SEPARATORS}]*([eE][+-]?\d+)?")
 _GROUPED = re.compile(r"[+-]?[1-9]\d{0,2}([.,])\d{3}(\1\d{3})*")
 """A whole number with groups of digits, or, with a single group, one with three decimals."""
 _POINT, _COMMA = ".", ","
@@ -34,29 +34,29 @@ def read_table(data: bytes, needed: Collection[str], others: Collection[str] = (
     ``needed`` and ``others`` are the required and optional columns. A missing column or an ambiguous number raises
     ValueError, whose text completes a sentence that starts with the file's name.
     """
-    text = _text(data)
+    text = _decode(data)
     separator, above, names = _heading(text, needed, others)
-    rows = list(islice(_cells(text, separator), above + 1, None))
-    rewrite = _Numbers(rows, separator)
+    rows = list(islice(_numbered_rows(text, separator), above + 1, None))
+    rewrite = _NumberNormalizer(rows, separator)
     for _, cells in rows:
         if any(cells):
-            filled: list[str | None] = [rewrite.plain(cell.strip()) for cell in cells]
+            filled: list[str | None] = [rewrite.normalize(cell.strip()) for cell in cells]
             yield dict(zip(names, filled + [None] * (len(names) - len(filled)), strict=False))
 
 
-def _text(data: bytes) -> str:
+def _decode(data: bytes) -> str:
     if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE, codecs.BOM_UTF32_BE)):
-        return decoded(data)
+        return decode_text(data)
     # after a loss of power, unflushed parts of a file may be zeros
     data = b"".join(line for line in data.splitlines(keepends=True) if b"\0" not in line)
     try:
-        return decoded(data)
+        return decode_text(data)
     except ValueError:
         # spreadsheet programs save in the encoding of old Windows
-        return decoded(data.decode("cp1252", "replace").encode())
+        return decode_text(data.decode("cp1252", "replace").encode())
 
 
-def _cells(text: str, separator: str) -> Iterator[tuple[int, list[str]]]:
+def _numbered_rows(text: str, separator: str) -> Iterator[tuple[int, list[str]]]:
     reader = csv.reader(io.StringIO(text), delimiter=separator, skipinitialspace=True)
     try:
         for cells in reader:
@@ -70,7 +70,7 @@ def _heading(text: str, needed: Collection[str], others: Collection[str]) -> tup
     known = {name.casefold(): name for name in (*needed, *others)}
     best: tuple[str, ...] = tuple(needed)
     for separator in _SEPARATORS:
-        for above, (_, cells) in enumerate(islice(_cells(text, separator), _ROWS_ABOVE)):
+        for above, (_, cells) in enumerate(islice(_numbered_rows(text, separator), _MAX_ROWS_ABOVE_HEADING)):
             names = [known.get(cell.strip().casefold(), cell.strip()) for cell in cells]
             missing = tuple(name for name in needed if name not in names)
             if not missing:
@@ -81,7 +81,7 @@ def _heading(text: str, needed: Collection[str], others: Collection[str]) -> tup
     raise ValueError(f"has no column {' and no column '.join(best)}")
 
 
-class _Numbers:
+class _NumberNormalizer:
     """Writes the numbers of a table with a decimal point and without groups of digits."""
 
     def __init__(self, rows: Sequence[tuple[int, list[str]]], separator: str) -> None:
@@ -103,10 +103,10 @@ class _Numbers:
             raise ValueError(f"has an ambiguous number, {unclear}: save it without thousands separators")
         self._decimal = next(iter(marks), _POINT)
 
-    def plain(self, cell: str) -> str:
+    def normalize(self, cell: str) -> str:
         if not cell or cell.isdecimal() or not _NUMBER.fullmatch(cell):
             return cell.replace("\u00a0", " ")
-        for sign in (*_BLANKS, _COMMA if self._decimal == _POINT else _POINT):
+        for sign in (*_DIGIT_GROUP_SEPARATORS, _COMMA if self._decimal == _POINT else _POINT):
             cell = cell.replace(sign, "")
         return re.sub(r"\.0+$", "", cell.replace(_COMMA, _POINT))
 

@@ -14,19 +14,32 @@ from confman_tui.results.files.election_files import (
     verification_fields,
 )
 from confman_tui.results.files.environment import cluster_document
-from confman_tui.results.files.formats import DAMAGE, from_json, read_json, to_json, write_json, write_rows
+from confman_tui.results.files.formats import (
+    INVALID_DOCUMENT_ERRORS,
+    from_json,
+    read_json,
+    to_json,
+    write_json,
+    write_rows,
+)
 from confman_tui.results.files.output_folder import LeftOutError, ResultsError
 from confman_tui.results.files.reads_files import reads_document
-from confman_tui.results.files.return_files import return_document, return_fields
+from confman_tui.results.files.return_files import recovery_document, recovery_fields
 from confman_tui.results.files.scenario_json import verdict_document
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.model import DrillEnded, DrillRound
-from confman_tui.results.statistics.drill_rounds import BACK_STEPS, distributions, downtimes, figures_of, restarted
+from confman_tui.results.statistics.drill_rounds import (
+    RECOVERY_STEPS,
+    distributions,
+    downtimes,
+    restart_progress,
+    round_metrics,
+)
 
 _COLUMNS = (
     *("round", "fault", "node", "judged", "reason", "detect_s", "claim_s", "elect_s", "agree_s", "first_write_s"),
     *("without_writes_s", "uncertainty_s", "recover90_s", "writes_missed", "term_before", "term_after", "new_leader"),
-    *("return_s", "no_return", *(f"back_{name}" for name in BACK_STEPS)),
+    *("return_s", "no_return", *(f"back_{name}" for name in RECOVERY_STEPS)),
     *("was_leader", "transfer", "votes_s", "client_stall_s", "stalled_users"),
 )
 
@@ -40,7 +53,7 @@ def _round_document(round_: DrillRound) -> dict[str, Any]:
         "node": fault.node if fault is not None else None,
         "judged": round_.judged,
         "reason": round_.reason,
-        **figures_of(round_),
+        **round_metrics(round_),
         "term_before": election.term_before if election is not None else None,
         "term_after": election.term_after if election is not None else None,
         "new_leader": election.new_leader if election is not None else None,
@@ -49,7 +62,7 @@ def _round_document(round_: DrillRound) -> dict[str, Any]:
         "was_leader": round_.was_leader,
         "transfer": election is not None and election.transfer,
         "votes_s": rounded(round_.votes_s),
-        "back": None if round_.back is None else return_document(round_.back),
+        "back": None if round_.back is None else recovery_document(round_.back),
     }
 
 
@@ -78,7 +91,7 @@ def drill_document(
 
 
 def _rolling_document(ended: DrillEnded) -> dict[str, Any]:
-    count, took_s = restarted(ended.rounds)
+    count, took_s = restart_progress(ended.rounds)
     return {
         "members": ended.rounds[0].total,
         "restarted": count,
@@ -137,7 +150,7 @@ def read_drill(path: Path) -> DrillEnded:
             "availability": document.get("availability", ()),
         }
         return from_json(fields, DrillEnded)
-    except DAMAGE as error:
+    except INVALID_DOCUMENT_ERRORS as error:
         if isinstance(error, ResultsError):
             raise
         raise LeftOutError(f"{path} is not a drill of confman-tui") from error
@@ -156,5 +169,5 @@ def _round_fields(row: Mapping[str, Any], rolling: bool) -> dict[str, Any]:
         "number": row["round"],
         "fault": fault,
         "election": election_fields(election) if election is not None else None,
-        "back": return_fields(back) if (back := row.get("back")) is not None else None,
+        "back": recovery_fields(back) if (back := row.get("back")) is not None else None,
     }

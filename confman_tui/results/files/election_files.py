@@ -21,7 +21,7 @@ _COLUMNS = (
     *("longest_wait_s", "recover90_s", "writes_missed", "detected_s", "writes_from_poll", "stalled"),
     *("cause", "evidence", "stuck_writes", "stuck_s", "stuck_on", "transfer", "client_stall_s", "stalled_users"),
 )
-_ADDED_LATER = {"detected_s", "writes_from_poll", "stalled", *_COLUMNS[_COLUMNS.index("cause") :]}
+_MISSING_IN_EARLY_VERSIONS = {"detected_s", "writes_from_poll", "stalled", *_COLUMNS[_COLUMNS.index("cause") :]}
 
 
 def election_document(election: Election, first: float | None = None) -> dict[str, Any]:
@@ -35,7 +35,7 @@ def election_document(election: Election, first: float | None = None) -> dict[st
 
 def election_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     """Invert `election_document`, without checking types. Raises one of `formats.INVALID_DOCUMENT_ERRORS`."""
-    if not set(_COLUMNS) - _ADDED_LATER <= document.keys():
+    if not set(_COLUMNS) - _MISSING_IN_EARLY_VERSIONS <= document.keys():
         raise KeyError("a step or figure")
     origin = from_iso(document["origin"])
     fault = None
@@ -48,7 +48,7 @@ def election_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 def verification_document(verification: Verification | None) -> dict[str, Any] | None:
     if verification is None:
         return None
-    verdict = {"judged": verification.judged, "passed": verification.passed}
+    verdict = {"judged": verification.conclusive, "passed": verification.passed}
     return {**to_json(verification, 3), "lost_keys": list(verification.lost_keys), **verdict}
 
 
@@ -75,7 +75,7 @@ _VERDICT_COLUMNS = (
 )
 
 
-def write_verdict(directory: Path, tier: str, scenario: str, verification: Verification | None) -> Path | None:
+def write_verification(directory: Path, tier: str, scenario: str, verification: Verification | None) -> Path | None:
     """Write ``_verification.csv``, or remove an earlier run's file if nothing was verified. Raises ResultsError."""
     path = path_of(directory, tier, scenario, "verification.csv")
     document = verification_document(verification)

@@ -17,7 +17,7 @@ from confman_tui.settings import Settings
 _PACKAGES = ("locust", "geventhttpclient", "gevent", "textual", "httpx")
 
 
-def circumstances(settings: Settings, cluster: Mapping[str, Any]) -> dict[str, Any]:
+def environment_document(settings: Settings, cluster: Mapping[str, Any]) -> dict[str, Any]:
     return {
         "version": __version__,
         "cluster": cluster_document(cluster),

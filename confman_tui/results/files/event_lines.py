@@ -12,19 +12,19 @@ import msgspec
 
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 
-FORMAT = 1
+FORMAT_VERSION = 1
 """Raised only when older programs would misread the lines, not when events or fields are added."""
-GZIP = 31
-MOST_FILE_BYTES = 1 << 29
-MOST_PLAIN_BYTES = 1 << 31
-MOST_LINE_BYTES = 1 << 23
-LATEST = 4_102_444_800.0
+GZIP_WBITS = 31
+MAX_FILE_BYTES = 1 << 29
+MAX_UNPACKED_BYTES = 1 << 31
+MAX_LINE_BYTES = 1 << 23
+MAX_EVENT_TIME = 4_102_444_800.0
 """Events from 2100 or later are skipped: arithmetic with such times would fail."""
 _MAGIC = b"\x1f\x8b\x08"
-_PIECE = 1 << 16
+_CHUNK_BYTES = 1 << 16
 
 
-class EventLine(NamedTuple):
+class RawEventLine(NamedTuple):
     """A line whose event is not decoded yet."""
 
     at: float
@@ -33,7 +33,7 @@ class EventLine(NamedTuple):
     fields: msgspec.Raw
 
 
-class Header(msgspec.Struct):
+class EventLogHeader(msgspec.Struct):
     """The first line of the file."""
 
     confman_tui_events: int
@@ -55,7 +55,7 @@ class LineDecoder:
     def __init__(self, kinds: Iterable[type]) -> None:
         self._split = msgspec.json.Decoder(tuple[float, str, msgspec.Raw]).decode
         self._decoders: dict[str, Callable[..., Any]] = {
-            kind.__name__: msgspec.json.Decoder(kind, dec_hook=_rich).decode for kind in kinds
+            kind.__name__: msgspec.json.Decoder(kind, dec_hook=_decode_path).decode for kind in kinds
         }
 
     def split(self, line: bytes) -> tuple[float, str, msgspec.Raw]:
@@ -76,7 +76,7 @@ class LineDecoder:
             raise EventLineError(str(error)) from error
 
 
-def _rich(kind: type, value: Any) -> Any:
+def _decode_path(kind: type, value: Any) -> Any:
     if kind is Path and isinstance(value, str):
         return Path(value)
     raise TypeError(f"no {kind.__name__} is made of a {type(value).__name__}")
@@ -91,13 +91,13 @@ class EventLines:
         self.codec = codec
         self.damaged = 0
         self.unknown = 0
-        self.cut = False
+        self.over_read_limit = False
         self.truncated = False
         """Whether the file's end is missing; known only after reading."""
         self._packed = self._read_whole()
-        first = next(self._plain_lines(), b"")
+        first = next(self._unpacked_lines(), b"")
         try:
-            header = msgspec.json.decode(first, type=Header)
+            header = msgspec.json.decode(first, type=EventLogHeader)
         except msgspec.MsgspecError:
             raise ResultsError(f"{path} is not an event log, or its beginning is damaged") from None
         self.version = header.confman_tui_events
@@ -110,22 +110,22 @@ class EventLines:
         try:
             if not self.path.is_file():
                 raise ResultsError(f"{self.path} is missing: the run's events were not saved")
-            if self.path.stat().st_size > MOST_FILE_BYTES:
-                raise ResultsError(f"{self.path} is larger than {MOST_FILE_BYTES >> 20} MB, and is not read")
+            if self.path.stat().st_size > MAX_FILE_BYTES:
+                raise ResultsError(f"{self.path} is larger than {MAX_FILE_BYTES >> 20} MB, and is not read")
             return self.path.read_bytes()
         except OSError as error:
             raise ResultsError(f"{self.path} can't be read: {os_error_text(error)}") from error
 
     @property
-    def newer(self) -> bool:
-        return self.version > FORMAT
+    def has_newer_format(self) -> bool:
+        return self.version > FORMAT_VERSION
 
     @property
     def remark(self) -> str:
         """A remark on what was skipped; empty if nothing was."""
         parts = []
-        if self.newer:
-            parts.append(f"it is of a newer version ({self.version}; this program reads {FORMAT})")
+        if self.has_newer_format:
+            parts.append(f"it is of a newer version ({self.version}; this program reads {FORMAT_VERSION})")
         if self.damaged:
             parts.append(
                 "a damaged part was left out" if self.damaged == 1 else f"{self.damaged} damaged parts were left out"
@@ -135,7 +135,7 @@ class EventLines:
             parts.append(f"{what} of a kind that this version does not know")
         if self.truncated:
             parts.append("it is truncated, so later events are missing")
-        if self.cut:
+        if self.over_read_limit:
             parts.append("it exceeds the read limit, so later events are missing")
         return f"{self.path.name}: {'; '.join(parts)}" if parts else ""
 
@@ -145,13 +145,13 @@ class EventLines:
             try:
                 yield line.at, self.codec.decode(line.name, line.fields)
             except EventLineError as error:
-                self.count(error)
+                self.count_error(error)
 
-    def lines(self) -> Iterator[EventLine]:
+    def lines(self) -> Iterator[RawEventLine]:
         """Yield the undecoded lines. The caller decodes them with `codec` and passes errors to `count_error`."""
         self.damaged = self.unknown = 0
-        self.cut = False
-        plain, latest = self._plain_lines(), 0.0
+        self.over_read_limit = False
+        plain, latest = self._unpacked_lines(), 0.0
         next(plain, None)
         for text in plain:
             if not text:
@@ -159,23 +159,23 @@ class EventLines:
             try:
                 at, name, fields = self.codec.split(text)
             except EventLineError as error:
-                self.count(error)
+                self.count_error(error)
                 continue
-            if not (math.isfinite(at) and 0.0 <= at < LATEST):
+            if not (math.isfinite(at) and 0.0 <= at < MAX_EVENT_TIME):
                 self.damaged += 1
                 continue
             latest = max(latest, at)
-            yield EventLine(latest, name, fields)
+            yield RawEventLine(latest, name, fields)
 
-    def count(self, error: ValueError) -> None:
+    def count_error(self, error: ValueError) -> None:
         if isinstance(error, UnknownEventError):
             self.unknown += 1
         else:
             self.damaged += 1
 
-    def _plain_lines(self) -> Iterator[bytes]:
+    def _unpacked_lines(self) -> Iterator[bytes]:
         held = b""
-        for piece in self._pieces():
+        for piece in self._unpacked_chunks():
             if piece is None:
                 held = b""
                 self.damaged += 1
@@ -183,63 +183,63 @@ class EventLines:
             first, *more = piece.split(b"\n")
             held += first
             for following in more:
-                if len(held) <= MOST_LINE_BYTES:
+                if len(held) <= MAX_LINE_BYTES:
                     yield held
                 else:
                     self.damaged += 1
                 held = following
-            if len(held) > MOST_LINE_BYTES:
-                held = held[: MOST_LINE_BYTES + 1]
-        if held and not self.cut:
+            if len(held) > MAX_LINE_BYTES:
+                held = held[: MAX_LINE_BYTES + 1]
+        if held and not self.over_read_limit:
             self.damaged += 1
 
-    def _pieces(self) -> Iterator[bytes | None]:
+    def _unpacked_chunks(self) -> Iterator[bytes | None]:
         """Yield the decompressed data, and None for each damaged part."""
-        data, left, place = self._packed, MOST_PLAIN_BYTES, 0
+        data, left, place = self._packed, MAX_UNPACKED_BYTES, 0
         while 0 <= place < len(data):
-            member = _Member(data, place)
+            member = _GzipMember(data, place)
             for piece in member:
                 left -= len(piece)
                 if left < 0:
-                    self.cut = True
+                    self.over_read_limit = True
                     return
                 yield piece
             if member.damaged:
                 yield None
                 place = data.find(_MAGIC, place + 1)
-                while 0 <= place < len(data) and not _Member(data, place).begins_well:
+                while 0 <= place < len(data) and not _GzipMember(data, place).has_valid_start:
                     place = data.find(_MAGIC, place + 1)
             else:
                 place, self.truncated = member.end, member.truncated
 
 
-class _Member:
+class _GzipMember:
     def __init__(self, data: bytes, start: int) -> None:
         self._data, self._start = data, start
         self.end = len(data)
         self.damaged = self.truncated = False
 
     @property
-    def begins_well(self) -> bool:
+    def has_valid_start(self) -> bool:
         """Whether the data unpacks to the start of a line; after damage, other bytes may look like a gzip header."""
         try:
-            first = zlib.decompressobj(GZIP).decompress(self._data[self._start : self._start + 4096], 1)
+            first = zlib.decompressobj(GZIP_WBITS).decompress(self._data[self._start : self._start + 4096], 1)
         except zlib.error:
             return False
         return first in (b"[", b"{")
 
     def __iter__(self) -> Iterator[bytes]:
-        unpack, place = zlib.decompressobj(GZIP), self._start
+        unpack, place = zlib.decompressobj(GZIP_WBITS), self._start
         tail = b""
         try:
             while not unpack.eof:
                 if not tail:
-                    tail = self._data[place : place + _PIECE]
+                    tail = self._data[place : place + _CHUNK_BYTES]
                     place += len(tail)
                     if not tail:
                         self.truncated = True
                         return
-                yield unpack.decompress(tail, _PIECE * 16)
+                yield unpack.decompress(tail, _CHUNK_BYTES * 16)
                 tail = unpack.unconsumed_tail
         except zlib.error:
             self.damaged = True

@@ -11,13 +11,21 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from confman_tui.core.saved_text import decoded
+from confman_tui.core.saved_text import decode_text
 from confman_tui.results.files.output_folder import ResultsError, os_error_text, replacing
 from confman_tui.results.formatting import rounded
 
-DAMAGE = (msgspec.ValidationError, ValueError, KeyError, TypeError, AttributeError, OverflowError, RecursionError)
-_LARGEST_FILE = 32 * 1024 * 1024
-_LARGEST_NUMBER = 1e15
+INVALID_DOCUMENT_ERRORS = (
+    msgspec.ValidationError,
+    ValueError,
+    KeyError,
+    TypeError,
+    AttributeError,
+    OverflowError,
+    RecursionError,
+)
+_MAX_FILE_BYTES = 32 * 1024 * 1024
+_MAX_NUMBER = 1e15
 _T = TypeVar("_T")
 
 
@@ -61,7 +69,7 @@ def read_json(path: Path, what: str) -> Any:
         found = path.stat()
         if not stat.S_ISREG(found.st_mode):  # reading a pipe would block
             raise ResultsError(f"{path} is not a regular file")
-        if found.st_size > _LARGEST_FILE:
+        if found.st_size > _MAX_FILE_BYTES:
             raise ResultsError(f"{path} is larger than any {what} of confman-tui")
         data = path.read_bytes()
     except OSError as error:
@@ -70,7 +78,7 @@ def read_json(path: Path, what: str) -> Any:
         return msgspec.json.decode(data)
     except ValueError:
         # slower, but it reads NaN and what editors save
-        return json.loads(decoded(data))
+        return json.loads(decode_text(data))
 
 
 def from_json(fields: object, kind: type[_T]) -> _T:
@@ -86,10 +94,10 @@ def _check_numbers(value: Any) -> None:
     for item in items:
         kind = type(item)
         if kind is int:
-            if not 0 <= item <= _LARGEST_NUMBER:
+            if not 0 <= item <= _MAX_NUMBER:
                 raise ValueError("no count that this program could have written")
         elif kind is float:
-            if not abs(item) <= _LARGEST_NUMBER:
+            if not abs(item) <= _MAX_NUMBER:
                 raise ValueError("no number that this program could have written")
         elif kind in (dict, list, tuple):
             items += item.values() if kind is dict else item

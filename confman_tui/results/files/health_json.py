@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from confman_tui.cluster.health.model import SIGNS, ClusterHealth, HealthFinding, MemberHealth
+from confman_tui.cluster.health.model import HEALTH_SIGNALS, ClusterHealth, HealthFinding, MemberHealth
 from confman_tui.results.formatting import rounded
 
 
@@ -47,6 +47,6 @@ def _member_document(member: MemberHealth) -> dict[str, Any]:
         "fsync_p99_ms": rounded(member.fsync_p99_ms, 3),
         "latency_ms": rounded(member.latency_ms, 3),
         "alarms": None if member.alarms is None else list(member.alarms),
-        "evidence": {sign: getattr(member.evidence, sign) for sign in SIGNS},
+        "evidence": {sign: getattr(member.evidence, sign) for sign in HEALTH_SIGNALS},
         "error": member.error or None,
     }

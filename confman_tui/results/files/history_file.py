@@ -17,8 +17,8 @@ import msgspec
 
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.elections import Fault, FaultKind
-from confman_tui.history.finding import Finding, Status
-from confman_tui.history.log import MOST_SAVED, RECORD, OperationLog
+from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.log import MAX_SAVED_OPERATIONS, RECORD, OperationLog
 from confman_tui.history.operation import Kind
 from confman_tui.results.files.output_folder import ResultsError, replacing
 
@@ -26,7 +26,7 @@ HISTORY = "history.bin.gz"
 CHECK = "history"
 """The name of findings about the history itself."""
 _FORMAT = 1
-_MOST_HEADER_BYTES = 64 * 1024**2
+_MAX_HEADER_BYTES = 64 * 1024**2
 _LATEST_TIME = 1e11
 
 
@@ -63,9 +63,9 @@ class SavedHistory:
     """The namespaces whose later operations are missing."""
 
 
-def truncation(status: Status) -> Finding:
-    summary = f"truncated at {MOST_SAVED:,} operations, so the run can't be checked again in full"
-    return Finding(CHECK, status, summary, metrics={"saved": MOST_SAVED})
+def truncation_finding(status: FindingStatus) -> Finding:
+    summary = f"truncated at {MAX_SAVED_OPERATIONS:,} operations, so the run can't be checked again in full"
+    return Finding(CHECK, status, summary, metrics={"saved": MAX_SAVED_OPERATIONS})
 
 
 def save_history(folder: Path, history: RunHistory) -> bool:
@@ -87,7 +87,7 @@ def save_history(folder: Path, history: RunHistory) -> bool:
 def _parts(log: OperationLog) -> Iterator[_Part]:
     """Divide the operation limit: small parts, such as the registers, stay whole, and large ones share the rest."""
     sizes = sorted((sum(map(len, chunks)) // RECORD.size, part) for part, chunks in log.parts.items())
-    room = MOST_SAVED
+    room = MAX_SAVED_OPERATIONS
     for place, (size, (read_back, namespace)) in enumerate(sizes):
         saved = min(size, room // (len(sizes) - place))
         room -= saved
@@ -101,7 +101,7 @@ def read_history(folder: Path) -> SavedHistory:
         raise ResultsError("the run has no history: only finished scenarios and drills have one, since version 0.3.0")
     try:
         with gzip.open(path) as file:
-            line = file.readline(_MOST_HEADER_BYTES)
+            line = file.readline(_MAX_HEADER_BYTES)
             if msgspec.json.decode(line, type=_Version).format != _FORMAT:
                 raise ResultsError(f"{path} was written by a newer version of confman-tui")
             header = msgspec.json.decode(line, type=_Header)
@@ -115,7 +115,7 @@ def read_history(folder: Path) -> SavedHistory:
 
 def _read_log(header: _Header, file: gzip.GzipFile) -> OperationLog:
     total = sum(part.saved for part in header.parts)
-    if total > MOST_SAVED:
+    if total > MAX_SAVED_OPERATIONS:
         raise ValueError("too many operations")
     log = OperationLog()
     for table, names in ((log.nodes, header.nodes), (log.prefixes, header.prefixes), (log.keys, header.keys)):

@@ -13,11 +13,14 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
 
 SUFFIX = "_stats.csv"
-_NEEDED = ("Type", "Name", "Request Count", "Failure Count", "Requests/s", "Max Response Time")
-_KINDS = (("HEAD", "OPTIONS", *map(str.upper, READ_KINDS)), ("POST", "PATCH", *map(str.upper, WRITE_KINDS)))
+_REQUIRED_COLUMNS = ("Type", "Name", "Request Count", "Failure Count", "Requests/s", "Max Response Time")
+_READ_AND_WRITE_METHODS = (
+    ("HEAD", "OPTIONS", *map(str.upper, READ_KINDS)),
+    ("POST", "PATCH", *map(str.upper, WRITE_KINDS)),
+)
 _TOTAL = "aggregated"
-_LARGEST = 4 * 1024 * 1024
-_LARGEST_NUMBER = 1e15
+_MAX_FILE_BYTES = 4 * 1024 * 1024
+_MAX_NUMBER = 1e15
 
 
 def read_stats(path: Path, tier: str, scenario: str) -> ScenarioResult:
@@ -26,9 +29,9 @@ def read_stats(path: Path, tier: str, scenario: str) -> ScenarioResult:
     Locust rounds percentiles, includes failures in latencies, and records no failure causes or key count (-1).
     """
     try:
-        if path.stat().st_size > _LARGEST:
+        if path.stat().st_size > _MAX_FILE_BYTES:
             raise ResultsError(f"{path} is larger than any statistics of Locust")
-        rows = list(read_table(path.read_bytes(), _NEEDED))
+        rows = list(read_table(path.read_bytes(), _REQUIRED_COLUMNS))
         total = next((row for row in rows if (row["Name"] or "").casefold() == _TOTAL), None)
         if total is None:
             raise ValueError("has no row Aggregated, so it is not complete")
@@ -44,13 +47,13 @@ def _result(path: Path, tier: str, scenario: str, total: Row, rows: Sequence[Row
     rate = _number(total, "Requests/s")
     lasted = requests / rate if rate > 0 else 0.0
     ended = path.stat().st_mtime
-    served = {kind: 0 for kinds in _KINDS for kind in kinds}
+    served = {kind: 0 for kinds in _READ_AND_WRITE_METHODS for kind in kinds}
     for row in rows:
         kind = (row["Type"] or "").upper()
         if kind not in served:
             raise ValueError(f"has the type '{one_line(kind, 40)}', which is not an HTTP method")
         served[kind] += _count(row, "Request Count") - _count(row, "Failure Count")
-    reads_ok, writes_ok = (sum(served[kind] for kind in kinds) for kinds in _KINDS)
+    reads_ok, writes_ok = (sum(served[kind] for kind in kinds) for kinds in _READ_AND_WRITE_METHODS)
 
     def latency(column: str) -> int | None:
         if total.get(column) in (None, "", "N/A") or requests == failures:
@@ -103,7 +106,7 @@ def _number(row: Row, column: str) -> float:
         number = float(text or "")
     except ValueError:
         number = -1.0
-    if not 0 <= number < _LARGEST_NUMBER:
+    if not 0 <= number < _MAX_NUMBER:
         raise ValueError(f"has '{one_line(text or '', 40)}' in the column {column}, which is not a valid number")
     return number
 

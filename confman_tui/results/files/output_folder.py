@@ -21,7 +21,7 @@ from confman_tui.core.processes import exists
 
 _STAGING = ".confman-tui-"
 _PARTIAL = ".part"
-_TRIAL = b"confman-tui\n" * 512
+_TEST_CONTENT = b"confman-tui\n" * 512
 
 
 class ResultsError(UsageError):
@@ -61,7 +61,7 @@ def check_writable(directory: Path) -> None:
             raise ResultsError(f"--output-dir: {directory} is a file; it must be a folder")
         directory.mkdir(parents=True, exist_ok=True)
         with tempfile.NamedTemporaryFile(dir=directory, prefix=_STAGING) as trial:
-            trial.write(_TRIAL)
+            trial.write(_TEST_CONTENT)
             trial.flush()
             os.fsync(trial.fileno())
     except OSError as error:
@@ -72,15 +72,15 @@ def check_writable(directory: Path) -> None:
 def _remove_leftovers(directory: Path) -> None:
     """Remove the staging folders and half-written files of processes that are gone."""
     for left in directory.glob(f"{_STAGING}*"):
-        if left.is_dir() and _is_gone(left.name.removeprefix(_STAGING)):
+        if left.is_dir() and _process_is_gone(left.name.removeprefix(_STAGING)):
             shutil.rmtree(left, ignore_errors=True)
     for left in directory.glob(f".*{_PARTIAL}"):
-        if _is_gone(left.name.removesuffix(_PARTIAL).rpartition(".")[2]):
+        if _process_is_gone(left.name.removesuffix(_PARTIAL).rpartition(".")[2]):
             with contextlib.suppress(OSError):
                 left.unlink()
 
 
-def _is_gone(pid: str) -> bool:
+def _process_is_gone(pid: str) -> bool:
     return pid.isascii() and pid.isdecimal() and len(pid) < 10 and not exists(int(pid))
 
 
@@ -94,7 +94,7 @@ def sync_file(path: Path) -> None:
         os.fsync(stream.fileno())
 
 
-def _is_open_end(path: Path) -> bool:
+def _is_stream(path: Path) -> bool:
     """Return whether the path is a pipe, a device or our own output, whose reader would miss a replacement."""
     try:
         found = path.stat()
@@ -103,7 +103,7 @@ def _is_open_end(path: Path) -> bool:
         return False
 
 
-def keep_rights(old: Path, new: Path) -> None:
+def copy_permissions(old: Path, new: Path) -> None:
     """Copy mode and ownership, as far as this user is allowed to."""
     with contextlib.suppress(OSError):
         found = old.stat()
@@ -121,7 +121,7 @@ def replacing(path: Path) -> Iterator[TextIO]:
     target = Path(os.path.realpath(path))
     partial = partial_of(target)
     try:
-        if _is_open_end(path):
+        if _is_stream(path):
             with path.open("a", encoding="utf-8", newline="") as stream:
                 yield stream
             return
@@ -130,7 +130,7 @@ def replacing(path: Path) -> Iterator[TextIO]:
                 yield stream
             return
         with partial.open("w", encoding="utf-8", newline="") as stream:
-            keep_rights(target, partial)
+            copy_permissions(target, partial)
             yield stream
             stream.flush()
             os.fsync(stream.fileno())
@@ -172,7 +172,7 @@ def publish(files: Mapping[Path, Path]) -> tuple[Path, ...]:
             sync_file(file)
             shutil.copyfile(file, copy)
             sync_file(copy)
-            keep_rights(target, copy)
+            copy_permissions(target, copy)
             copy.replace(target)
             placed.append(target)
         except FileNotFoundError:

@@ -19,7 +19,7 @@ _COLUMNS = (
 def reads_document(verdict: ReadsVerdict | None) -> dict[str, Any] | None:
     if verdict is None:
         return None
-    return {**to_json(verdict), "judged": verdict.judged, "unexplained": verdict.unexplained}
+    return {**to_json(verdict), "judged": verdict.conclusive, "unexplained": verdict.unexplained}
 
 
 def write_reads(directory: Path, tier: str, scenario: str, verdict: ReadsVerdict | None) -> Path | None:

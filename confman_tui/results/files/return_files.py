@@ -7,28 +7,28 @@ from dataclasses import fields
 from pathlib import Path
 from typing import Any
 
-from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.node_return import NodeRecovery
 from confman_tui.results.files.formats import to_json, write_rows
 from confman_tui.results.files.output_folder import path_of, remove
 from confman_tui.results.formatting import from_iso, iso
 
-_COLUMNS = tuple(field.name for field in fields(NodeReturn))
+_COLUMNS = tuple(field.name for field in fields(NodeRecovery))
 
 
-def return_document(returned: NodeReturn, first: float | None = None) -> dict[str, Any]:
+def recovery_document(returned: NodeRecovery, first: float | None = None) -> dict[str, Any]:
     """Serialize a recovery, with steps in seconds from ``at`` (None if not seen). For ``first``, see `iso`."""
     return {**to_json(returned), "at": iso(returned.at, "microseconds", first)}
 
 
-def return_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+def recovery_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     """Invert `recovery_document`, without checking types."""
     return {**document, "at": from_iso(document["at"])}
 
 
-def write_returns(directory: Path, tier: str, scenario: str, returns: Sequence[NodeReturn]) -> Path | None:
+def write_recoveries(directory: Path, tier: str, scenario: str, returns: Sequence[NodeRecovery]) -> Path | None:
     """Write ``_returns.csv``, or remove an earlier run's file if no node recovered. Raises ResultsError."""
     path = path_of(directory, tier, scenario, "returns.csv")
     if not returns:
         remove(path)
         return None
-    return write_rows(path, _COLUMNS, [return_document(returned, returns[0].at) for returned in returns])
+    return write_rows(path, _COLUMNS, [recovery_document(returned, returns[0].at) for returned in returns])

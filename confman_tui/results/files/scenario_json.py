@@ -23,15 +23,15 @@ from confman_tui.results.files.election_files import (
 from confman_tui.results.files.formats import from_json, to_json
 from confman_tui.results.files.metrics_json import metrics_document, metrics_fields
 from confman_tui.results.files.reads_files import reads_document
-from confman_tui.results.files.return_files import return_document, return_fields
+from confman_tui.results.files.return_files import recovery_document, recovery_fields
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series
-from confman_tui.results.statistics.opening import opening_matters
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.statistics.opening import first_seconds_differ
 from confman_tui.results.statistics.repeats import spreads
-from confman_tui.results.verdict import verdict_of, word_of
+from confman_tui.results.verdict import short_reason, verdict_of
 
-_ABSENT_ONCE = {"error_texts": {}, "per_node": {}, "redirected": 0, "stopped_early": False}
+_DEFAULTS_FOR_EARLY_VERSIONS = {"error_texts": {}, "per_node": {}, "redirected": 0, "stopped_early": False}
 
 
 def scenario_document(result: ScenarioResult) -> dict[str, Any]:
@@ -39,7 +39,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
     outcome = result.outcome
     return {
         "name": result.name,
-        "scenario": result.of_scenario,
+        "scenario": result.catalogue_name,
         "users": result.users or None,
         "duration_s": rounded(result.duration_s, 3),
         "entries_before": result.entries_before if result.entries_before >= 0 else None,
@@ -57,7 +57,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "fault_schedule": result.fault_schedule,
         "elections": [election_document(election) for election in result.elections],
         "election_causes": to_json(cause_counts(result.elections)),
-        "returns": [return_document(returned) for returned in result.returns],
+        "returns": [recovery_document(returned) for returned in result.returns],
         "membership_changes": [
             {"at": iso(fact.at, "microseconds"), "kind": str(fact.kind), "node": fact.node, "detail": fact.detail}
             for fact in result.membership_changes
@@ -91,16 +91,18 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "stopped_early": outcome.stopped_early,
         "invalid": outcome.invalid or None,
         "note": result.note,
-        "opening": _opening(result),
+        "opening": _first_seconds(result),
         **_repeats(result),
         "run_id": result.run_id,
-        "generator_bound": _timed(result.generator_bound, "since"),
+        "generator_bound": _with_iso_time(result.generator_bound, "since"),
         "generator": _generator(result.generator),
-        "watch": _watch(result.watch),
+        "watch": _monitoring(result.watch),
         "node_metrics": [metrics_document(node) for node in result.node_metrics],
         "thresholds": to_json(result.thresholds),
         **verdict_document(result),
-        "outages": [{**_timed(one, "start"), "fault": _timed(one.fault, "at")} for one in result.outages],
+        "outages": [
+            {**_with_iso_time(one, "start"), "fault": _with_iso_time(one.fault, "at")} for one in result.outages
+        ],
         "strict": result.strict,
         "strict_reads": result.strict_reads,
         "remarks": list(result.remarks),
@@ -108,21 +110,21 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
     }
 
 
-def _timed(value: object, name: str) -> Any:
+def _with_iso_time(value: object, name: str) -> Any:
     document = to_json(value)
     if document is not None and document[name] is not None:
         document[name] = iso(document[name], "microseconds")
     return document
 
 
-def _timed_fields(document: Mapping[str, Any], name: str) -> dict[str, Any]:
+def _with_parsed_time(document: Mapping[str, Any], name: str) -> dict[str, Any]:
     return {**document, name: from_iso(document[name]) if document.get(name) else None}
 
 
-def verdict_document(ended: ScenarioResult | DrillEnded | Series) -> dict[str, Any]:
+def verdict_document(ended: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
     """Serialize the verdict: its state, exit code, reasons (most severe first) and findings."""
     verdict = verdict_of(ended)
-    reasons = [{"exit_code": one.code, "word": word_of(one), "text": one.text} for one in verdict.reasons]
+    reasons = [{"exit_code": one.code, "word": short_reason(one), "text": one.text} for one in verdict.reasons]
     findings = to_json(findings_of(ended))
     return {"state": str(verdict.state), "exit_code": verdict.exit_code, "reasons": reasons, "findings": findings}
 
@@ -199,18 +201,18 @@ def _open_loop(result: ScenarioResult) -> dict[str, Any]:
     }
 
 
-def _opening(result: ScenarioResult) -> dict[str, Any] | None:
+def _first_seconds(result: ScenarioResult) -> dict[str, Any] | None:
     """Serialize the run's first seconds; None if the run was too short. ``left_out`` marks a warm-up."""
     first = result.outcome.opening
     if first is None:
         return None
     document = to_json(first, 3)
     requests = document.pop("ok") + first.failures
-    figures = {"requests": requests, "rps": rounded(first.rps, 3), "matters": opening_matters(result)}
+    figures = {"requests": requests, "rps": rounded(first.rps, 3), "matters": first_seconds_differ(result)}
     return {**document, "seconds": rounded(first.seconds), **figures}
 
 
-def _opening_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+def _first_seconds_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     return {**document, "ok": max(0, document["requests"] - document["failures"])}
 
 
@@ -256,7 +258,7 @@ def _generator_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     return {**document, "gauges": {name: document[name] for name in GAUGES if document.get(name) is not None}}
 
 
-def _watch(use: WatchUse | None) -> dict[str, Any] | None:
+def _monitoring(use: WatchUse | None) -> dict[str, Any] | None:
     if use is None:
         return None
     probe_s = use.pace.probe_s
@@ -271,7 +273,7 @@ def _watch(use: WatchUse | None) -> dict[str, Any] | None:
     }
 
 
-def _watch_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+def _monitoring_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     probe = document["probe"]
     pace = {
         "poll_s": document["poll_ms"] / 1000,
@@ -296,7 +298,7 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     if uncorrected is not None:
         uncorrected = {**uncorrected, "histogram": histograms.get("uncorrected", "")}
     outcome = {
-        **_ABSENT_ONCE,
+        **_DEFAULTS_FOR_EARLY_VERSIONS,
         **document,
         "started": from_iso(document["start"]),
         "ended": from_iso(document["end"]),
@@ -316,7 +318,7 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "uncorrected": uncorrected,
         "not_started": document.get("not_started") or 0,
         "schedule_lag_s": document.get("schedule_lag_s") or 0.0,
-        "opening": _fields(document, "opening", _opening_fields),
+        "opening": _convert_if_present(document, "opening", _first_seconds_fields),
         "invalid": document.get("invalid") or "",
         "files": (),
     }
@@ -333,22 +335,27 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "outcome": outcome,
         "elections": [election_fields(election) for election in document["elections"]],
         "outages": [
-            {**_timed_fields(one, "start"), "fault": _fields(one, "fault", lambda fault: _timed_fields(fault, "at"))}
+            {
+                **_with_parsed_time(one, "start"),
+                "fault": _convert_if_present(one, "fault", lambda fault: _with_parsed_time(fault, "at")),
+            }
             for one in document.get("outages", ())
         ],
-        "generator_bound": _fields(document, "generator_bound", lambda bound: _timed_fields(bound, "since")),
-        "membership_changes": [_timed_fields(fact, "at") for fact in document.get("membership_changes", ())],
-        "returns": [return_fields(returned) for returned in document.get("returns", ())],
-        "verification": _fields(document, "verification", verification_fields),
+        "generator_bound": _convert_if_present(
+            document, "generator_bound", lambda bound: _with_parsed_time(bound, "since")
+        ),
+        "membership_changes": [_with_parsed_time(fact, "at") for fact in document.get("membership_changes", ())],
+        "returns": [recovery_fields(returned) for returned in document.get("returns", ())],
+        "verification": _convert_if_present(document, "verification", verification_fields),
         "repeats": [{**run, "started": from_iso(run["started"])} for run in document.get("repeats", ())],
-        "comparison": _fields(document, "comparison", _comparison_fields),
-        "generator": _fields(document, "generator", _generator_fields),
-        "watch": _fields(document, "watch", _watch_fields),
+        "comparison": _convert_if_present(document, "comparison", _comparison_fields),
+        "generator": _convert_if_present(document, "generator", _generator_fields),
+        "watch": _convert_if_present(document, "watch", _monitoring_fields),
         "node_metrics": [metrics_fields(node) for node in document.get("node_metrics", ())],
     }
 
 
-def _fields(
+def _convert_if_present(
     document: Mapping[str, Any], name: str, change: Callable[[Mapping[str, Any]], dict[str, Any]]
 ) -> dict[str, Any] | None:
     part = document.get(name)

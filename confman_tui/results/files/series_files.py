@@ -8,18 +8,25 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.results.capacity import Capacity
-from confman_tui.results.files.environment import circumstances
-from confman_tui.results.files.formats import DAMAGE, from_json, read_json, to_json, write_json, write_rows
+from confman_tui.results.files.environment import environment_document
+from confman_tui.results.files.formats import (
+    INVALID_DOCUMENT_ERRORS,
+    from_json,
+    read_json,
+    to_json,
+    write_json,
+    write_rows,
+)
 from confman_tui.results.files.output_folder import LeftOutError
 from confman_tui.results.files.scenario_json import result_fields, scenario_document, verdict_document
 from confman_tui.results.formatting import iso, rounded
-from confman_tui.results.model import ScenarioResult, Series, SeriesKind
-from confman_tui.results.statistics.repeats import runs_of, spreads, typical
+from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind
+from confman_tui.results.statistics.repeats import median_of, runs_of, spreads
 from confman_tui.results.statistics.series_shape import knee_of, slope_of
-from confman_tui.results.tables.series_table import verdict_of
+from confman_tui.results.tables.series_table import series_metric_texts
 from confman_tui.settings import Settings
 
-ENDINGS = ("_users.json", "_payload.json", "_rate.json", "_capacity.json", "-sweep.json")
+SERIES_SUFFIXES = ("_users.json", "_payload.json", "_rate.json", "_capacity.json", "-sweep.json")
 _COLUMNS = (
     *("series", "value", "scenario", "start", "users", "payload_bytes", "entries_before", "runs", "seconds"),
     *("requests", "failures", "rps", "rps_ci95_low", "rps_ci95_high", "p50_us", "p95_us", "p99_us"),
@@ -28,7 +35,7 @@ _COLUMNS = (
 )
 
 
-def series_document(series: Series) -> dict[str, Any]:
+def series_document(series: RunSeries) -> dict[str, Any]:
     """Serialize a series for ``--json`` and its file. Sweeps have ``slopes`` instead of a ``knee``."""
     return {
         "series": str(series.kind),
@@ -40,7 +47,7 @@ def series_document(series: Series) -> dict[str, Any]:
         **(_capacity(series.capacity) if series.capacity is not None else {}),
         "knee": _knee(series),
         "slopes": _slopes(series) if series.kind is SeriesKind.ENTRIES else {},
-        "verdict": "; ".join(verdict_of(series)),
+        "verdict": "; ".join(series_metric_texts(series)),
         **verdict_document(series),
         "points": [
             {"value": point.value, "results": [scenario_document(result) for result in point.results]}
@@ -55,7 +62,7 @@ def _capacity(found: Capacity) -> dict[str, Any]:
     details = {
         "objective": found.objective,
         "unit": found.unit,
-        "at_least": found.at_least,
+        "at_least": found.is_lower_bound,
         "confirmed": found.confirmed,
         "failing_rps": found.failing.rate if found.failing is not None else None,
         "cut_short": found.cut_short,
@@ -65,15 +72,15 @@ def _capacity(found: Capacity) -> dict[str, Any]:
     return {"capacity_rps": found.rps, "capacity": details}
 
 
-def _knee(series: Series) -> dict[str, Any] | None:
+def _knee(series: RunSeries) -> dict[str, Any] | None:
     knee = knee_of(series)
     if knee is None:
         return None
-    rps, p99_us = (typical(knee.results[0], measure) for measure in ("rps", "p99_us"))
+    rps, p99_us = (median_of(knee.results[0], measure) for measure in ("rps", "p99_us"))
     return {"value": knee.value, "rps": rounded(rps, 3), "p99_us": rounded(p99_us, 1)}
 
 
-def _slopes(series: Series) -> dict[str, Any]:
+def _slopes(series: RunSeries) -> dict[str, Any]:
     slopes: dict[str, Any] = {}
     for name in series.scenarios:
         slopes[name] = {"p50": None, "p99": None}
@@ -82,16 +89,16 @@ def _slopes(series: Series) -> dict[str, Any]:
             if line is not None:
                 slopes[name][percentile] = {
                     "ms_per_1000_entries": rounded(line.slope),
-                    "ms_at_none": rounded(line.start),
-                    "ci95_half_width": rounded(line.within),
-                    "r_squared": rounded(line.fit),
+                    "ms_at_none": rounded(line.intercept),
+                    "ci95_half_width": rounded(line.slope_margin),
+                    "r_squared": rounded(line.r_squared),
                 }
     return slopes
 
 
 def save_series(
-    series: Series, settings: Settings, cluster: Mapping[str, Any], directory: Path | None = None
-) -> Series:
+    series: RunSeries, settings: Settings, cluster: Mapping[str, Any], directory: Path | None = None
+) -> RunSeries:
     """Write the CSV and JSON (by default to ``--output-dir``) and add them to the series' files. Raises
     ResultsError."""
     stem = "sweep" if series.kind is SeriesKind.ENTRIES else f"{series.scenarios[0]}_{series.kind}"
@@ -104,11 +111,11 @@ def save_series(
         for point in series.points
         for result in point.results
     ]
-    write_json(whole, {**series_document(series), "histograms": histograms, **circumstances(settings, cluster)})
+    write_json(whole, {**series_document(series), "histograms": histograms, **environment_document(settings, cluster)})
     return series
 
 
-def read_series(path: Path) -> Series:
+def read_series(path: Path) -> RunSeries:
     """Read a file of `save_series`, without histograms. Raises ResultsError."""
     try:
         document = read_json(path, "series")
@@ -116,12 +123,12 @@ def read_series(path: Path) -> Series:
             {"value": point["value"], "results": [result_fields(result) for result in point["results"]]}
             for point in document["points"]
         ]
-        return from_json({**document, "kind": document["series"], "points": points}, Series)
-    except DAMAGE as error:
+        return from_json({**document, "kind": document["series"], "points": points}, RunSeries)
+    except INVALID_DOCUMENT_ERRORS as error:
         raise LeftOutError(f"{path} is not a series of confman-tui") from error
 
 
-def _csv_rows(series: Series) -> list[dict[str, Any]]:
+def _csv_rows(series: RunSeries) -> list[dict[str, Any]]:
     """Return a row per scenario and step. Repeats give medians, but sums of requests and failures."""
     knee = knee_of(series)
     first = next((runs_of(result)[0].started for point in series.points for result in point.results), None)
@@ -141,20 +148,20 @@ def _csv_rows(series: Series) -> list[dict[str, Any]]:
                 ),
                 *(result.entries_before, len(runs), rounded(sum(run.duration_s for run in runs), 3)),
                 *(sum(run.requests for run in runs), sum(run.failures for run in runs)),
-                rounded(typical(result, "rps"), 3),
+                rounded(median_of(result, "rps"), 3),
                 *((rounded(rps.ci95_low, 3), rounded(rps.ci95_high, 3)) if rps else (None, None)),
-                *(rounded(typical(result, measure), 1) for measure in ("p50_us", "p95_us", "p99_us")),
+                *(rounded(median_of(result, measure), 1) for measure in ("p50_us", "p95_us", "p99_us")),
                 *((rounded(p99.ci95_low, 1), rounded(p99.ci95_high, 1)) if p99 else (None, None)),
-                *(rounded(typical(result, "max_us"), 1), int(point is knee), int(result.outcome.stopped_early)),
+                *(rounded(median_of(result, "max_us"), 1), int(point is knee), int(result.outcome.stopped_early)),
                 result.reads,
-                *_verdict_cells(result),
+                *_verification_cells(result),
             )
             rows.append(dict(zip(_COLUMNS, row, strict=True)))
     return rows
 
 
-def _verdict_cells(result: ScenarioResult) -> tuple[int | None, ...]:
+def _verification_cells(result: ScenarioResult) -> tuple[int | None, ...]:
     v = result.verification
     if v is None:
         return (None,) * 6
-    return int(v.judged), v.lost, v.diverged, v.phantom, v.nodes_read, v.nodes
+    return int(v.conclusive), v.lost, v.diverged, v.phantom, v.nodes_read, v.nodes

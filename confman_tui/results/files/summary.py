@@ -10,12 +10,12 @@ from statistics import median_low
 from typing import Any
 
 from confman_tui import __version__
-from confman_tui.results.files.election_files import write_elections, write_lost, write_verdict
-from confman_tui.results.files.environment import circumstances, cluster_document
-from confman_tui.results.files.formats import DAMAGE, is_other_document, read_json, write_json
+from confman_tui.results.files.election_files import write_elections, write_lost, write_verification
+from confman_tui.results.files.environment import cluster_document, environment_document
+from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, is_other_document, read_json, write_json
 from confman_tui.results.files.output_folder import LeftOutError, path_of
 from confman_tui.results.files.reads_files import write_reads
-from confman_tui.results.files.return_files import write_returns
+from confman_tui.results.files.return_files import write_recoveries
 from confman_tui.results.files.scenario_json import result_from, scenario_document
 from confman_tui.results.model import ScenarioResult
 from confman_tui.settings import Settings
@@ -53,21 +53,21 @@ def _summary_document(result: ScenarioResult, settings: Settings, cluster: Mappi
     histograms |= {str(kind): part.histogram for kind, part in outcome.operations.items()}
     if outcome.uncorrected is not None:
         histograms["uncorrected"] = outcome.uncorrected.histogram
-    document = {**scenario_document(result), "histograms": histograms, **circumstances(settings, cluster)}
-    return dict(_hidden(settings.hide, document))
+    document = {**scenario_document(result), "histograms": histograms, **environment_document(settings, cluster)}
+    return dict(_redact(settings.redact, document))
 
 
-def _hidden(hide: Callable[[str], str], value: Any) -> Any:
+def _redact(hide: Callable[[str], str], value: Any) -> Any:
     """Replace secrets in all strings, including error texts used as keys, but not in field names."""
     if isinstance(value, str):
         return hide(value)
     if isinstance(value, Mapping):
         return {
-            str(name) if str(name).isidentifier() else _hidden(hide, name): _hidden(hide, item)
+            str(name) if str(name).isidentifier() else _redact(hide, name): _redact(hide, item)
             for name, item in value.items()
         }
     if isinstance(value, list):
-        return [_hidden(hide, item) for item in value]
+        return [_redact(hide, item) for item in value]
     return value
 
 
@@ -80,8 +80,8 @@ def save_result(
     """
     directory = directory or settings.output_dir
     elections = write_elections(directory, result.tier, result.name, result.elections)
-    returns = write_returns(directory, result.tier, result.name, result.returns)
-    verdict = write_verdict(directory, result.tier, result.name, result.verification)
+    returns = write_recoveries(directory, result.tier, result.name, result.returns)
+    verdict = write_verification(directory, result.tier, result.name, result.verification)
     lost = write_lost(directory, result.tier, result.name, result.verification)
     reads = write_reads(directory, result.tier, result.name, result.reads_verdict)
     summary = path_of(directory, result.tier, result.name, "summary.json")
@@ -96,7 +96,7 @@ def read_summary(path: Path) -> tuple[ScenarioResult, dict[str, Any]]:
     try:
         document = read_json(path, "summary")
         return result_from(document), document
-    except DAMAGE as error:
+    except INVALID_DOCUMENT_ERRORS as error:
         if isinstance(error, (json.JSONDecodeError, UnicodeDecodeError)):
             why = "is broken"
         else:

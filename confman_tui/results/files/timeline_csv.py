@@ -17,7 +17,7 @@ from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.load.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.files.output_folder import os_error_text
 from confman_tui.results.formatting import iso, short_node
-from confman_tui.settings.fault_kinds import done_words
+from confman_tui.settings.fault_kinds import format_fault
 
 _BEFORE_CAUSES = ("time", "users", "ok", "reads_ok", "writes_ok", "warmup")
 _AFTER_CAUSES = (
@@ -64,7 +64,7 @@ class TimelineWriter:
         self._partial = path.with_name(path.name + ".part")
         self._nodes = tuple(nodes)
         self._columns = _columns(nodes)
-        self._first: float | None = None
+        self._first_row_start: float | None = None
         self._stream: io.TextIOBase | None = None
         try:
             self._stream = self._partial.open("w", encoding="utf-8", newline="")
@@ -72,7 +72,7 @@ class TimelineWriter:
             self._give_up(error)
         self._write(self._columns)
 
-    def row(
+    def append_row(
         self,
         sample: SecondSample,
         view: ClusterView | None = None,
@@ -82,9 +82,9 @@ class TimelineWriter:
         metrics: Mapping[str, NodeActivity] | None = None,
     ) -> None:
         """Append one second. ``marks`` come from the ``…_mark`` functions; ``metrics`` are new scrapes by node."""
-        self._first = self._first or sample.start
+        self._first_row_start = self._first_row_start or sample.start
         cells: dict[str, object] = {
-            "time": iso(sample.start, first=self._first),
+            "time": iso(sample.start, first=self._first_row_start),
             "users": sample.users,
             "ok": sample.ok,
             "reads_ok": sample.reads_ok,
@@ -108,12 +108,12 @@ class TimelineWriter:
             states = {f"state {short_node(node.node)}": node.state for node in view.nodes}
             cells.update(states, leader=view.leader, term=view.term)
         gauges = gauges_of(sample, generator)
-        cells.update({name: _figure(name, gauges[name]) for name in _GENERATOR})
+        cells.update({name: _format_gauge(name, gauges[name]) for name in _GENERATOR})
         if generator is not None:
             cpu = generator.node_cpu.items()
-            cells.update({f"cpu {short_node(node)}": _figure("cpu", share) for node, share in cpu})
+            cells.update({f"cpu {short_node(node)}": _format_gauge("cpu", share) for node, share in cpu})
         for node, activity in (metrics or {}).items():
-            cells.update({f"{figure} {short_node(node)}": value for figure, value in _node_figures(activity).items()})
+            cells.update({f"{figure} {short_node(node)}": value for figure, value in _node_cells(activity).items()})
         self._write([cells.get(name) for name in self._columns])
 
     def _write(self, row: Sequence[object]) -> None:
@@ -159,7 +159,7 @@ class TimelineWriter:
         self._drop()
 
 
-def _node_figures(activity: NodeActivity) -> dict[str, object]:
+def _node_cells(activity: NodeActivity) -> dict[str, object]:
     cells: dict[str, object] = {
         "to_candidate": activity.to_candidate,
         "to_leader": activity.to_leader,
@@ -191,20 +191,20 @@ def rate_mark(rate: float) -> str:
     return f"rate {rate:g}/s"
 
 
-def _figure(name: str, value: float | None) -> str | None:
+def _format_gauge(name: str, value: float | None) -> str | None:
     return None if value is None else f"{value:.2f}" if name.endswith("_ms") else f"{value:.3f}"
 
 
-def bound_mark(bound: GeneratorBound) -> str:
+def generator_bound_mark(bound: GeneratorBound) -> str:
     return f"generator-bound: {bound.reason}"
 
 
 def fault_mark(fault: Fault) -> str:
     peer = fault.peer and short_node(fault.peer)
-    return f"{done_words(fault.kind, short_node(fault.node), fault.amount, peer)} ({fault.by})"
+    return f"{format_fault(fault.kind, short_node(fault.node), fault.amount, peer)} ({fault.by})"
 
 
-def window_mark(window: WriteWindow) -> str:
+def downtime_mark(window: WriteWindow) -> str:
     length = window.seconds
     text = "still without writes" if length is None else f"{length:.2f} s without writes"
     return f"{text} (± {window.uncertainty_s:.2f} s{', from the last good poll' * window.from_poll})"

@@ -11,22 +11,22 @@ from pathlib import Path
 from confman_tui.cluster.states import NodeState
 from confman_tui.load.run_model import Cause
 from confman_tui.results.files.csv_tables import Row, read_table
-from confman_tui.results.files.formats import DAMAGE
+from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.results.formatting import from_iso, one_line
-from confman_tui.results.seconds_bucket import LONG_S, SecondsBucket
+from confman_tui.results.seconds_bucket import STALLED_SAMPLE_S, SecondsBucket
 
-MOST_ROWS = 200_000
+MAX_ROWS = 200_000
 """More than two days; later rows are left out."""
-_LARGEST = 512 * 1024 * 1024
-_MOST = 10**15
-_NEEDED = ("time", "ok", "p99_us")
+_MAX_FILE_BYTES = 512 * 1024 * 1024
+_MAX_NUMBER = 10**15
+_REQUIRED_COLUMNS = ("time", "ok", "p99_us")
 _COLUMNS = (
     *("users", "reads_ok", "writes_ok", "warmup", *(f"failed_{cause}" for cause in Cause)),
     *("p50_us", "p95_us", "max_us", "leader", "term", "without_writes", "marks", "rate"),
 )
 _STATE = "state "
-_LONGEST_SECOND = 3600.0
+_MAX_ROW_S = 3600.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -55,18 +55,18 @@ class TimelineRow(SecondsBucket):
     def reads_ok(self) -> int:
         return self.ok - self.writes_ok
 
-    def lasting(self, seconds: float) -> TimelineRow:
-        return replace(self, end=self.start + seconds, seconds=seconds, stood_still=seconds > LONG_S)
+    def with_duration(self, seconds: float) -> TimelineRow:
+        return replace(self, end=self.start + seconds, seconds=seconds, covers_stall=seconds > STALLED_SAMPLE_S)
 
 
 def merge_rows(rows: Sequence[TimelineRow]) -> TimelineRow:
     """Merge consecutive rows into one, which has the cluster's state of the first."""
-    merged = reduce(TimelineRow.merged, rows)
+    merged = reduce(TimelineRow.merged_with, rows)
     return replace(
         merged,
         writes_ok=sum(row.writes_ok for row in rows),
         without_writes=any(row.without_writes for row in rows),
-        stood_still=merged.seconds > LONG_S * len(rows),
+        covers_stall=merged.seconds > STALLED_SAMPLE_S * len(rows),
     )
 
 
@@ -87,9 +87,9 @@ def read_timeline(path: Path, end: float | None = None) -> Timeline:
     """Read a timeline file. ``end`` (epoch seconds) ends the last row, which otherwise lasts 1 s. Raises
     ResultsError."""
     try:
-        if path.stat().st_size > _LARGEST:
+        if path.stat().st_size > _MAX_FILE_BYTES:
             raise ResultsError(f"{path} is larger than any timeline of confman-tui")
-        return _timeline(read_table(path.read_bytes(), _NEEDED, _COLUMNS), end)
+        return _timeline(read_table(path.read_bytes(), _REQUIRED_COLUMNS, _COLUMNS), end)
     except OSError as error:
         raise ResultsError(f"{path} can't be read: {os_error_text(error)}") from error
     except ValueError as error:
@@ -102,14 +102,14 @@ def _timeline(table: Iterable[Row], end: float | None) -> Timeline:
     for cells in table:
         try:
             row = _row(cells)
-        except DAMAGE:
+        except INVALID_DOCUMENT_ERRORS:
             skipped += 1
             continue
-        if rows and not 0 < row.at - rows[-1].at < _LONGEST_SECOND:
+        if rows and not 0 < row.at - rows[-1].at < _MAX_ROW_S:
             skipped += 1
             continue
         rows.append(row)
-        if len(rows) == MOST_ROWS:
+        if len(rows) == MAX_ROWS:
             break
     return Timeline(_with_lengths(rows, end), skipped)
 
@@ -120,7 +120,7 @@ def _with_lengths(rows: list[TimelineRow], end: float | None) -> tuple[TimelineR
     last = rows[-1]
     known = end is not None and 0 < end - last.at < 2.0
     length = end - last.at if known and end is not None else 1.0
-    return (*(row.lasting(after.at - row.at) for row, after in pairwise(rows)), last.lasting(length))
+    return (*(row.with_duration(after.at - row.at) for row, after in pairwise(rows)), last.with_duration(length))
 
 
 def _row(cells: Row) -> TimelineRow:
@@ -132,7 +132,7 @@ def _row(cells: Row) -> TimelineRow:
         if not text:
             return None
         value = int(text)
-        if not 0 <= value <= _MOST:
+        if not 0 <= value <= _MAX_NUMBER:
             raise ValueError(f"no count: {name}")
         return value
 
@@ -156,6 +156,6 @@ def _row(cells: Row) -> TimelineRow:
         without_writes=cells.get("without_writes") == "1",
         marks=marks,
         warmup=cells.get("warmup") == "1",
-        rate=rate if 0 < rate < _MOST else None,
+        rate=rate if 0 < rate < _MAX_NUMBER else None,
         states=states,
     )

@@ -13,7 +13,7 @@ from confman_tui.results.graphs.ticks import log_ceil, log_floor, log_ticks, mil
 Point = tuple[float, float]
 
 
-class Unit(StrEnum):
+class AxisUnit(StrEnum):
     """The unit of an axis without ticks of its own."""
 
     NUMBER = ""
@@ -31,25 +31,25 @@ class Axis:
     low: float
     high: float
     log: bool = False
-    unit: Unit = Unit.NUMBER
-    named: tuple[tuple[float, str], ...] = ()
+    unit: AxisUnit = AxisUnit.NUMBER
+    fixed_ticks: tuple[tuple[float, str], ...] = ()
     """(value, label) pairs; if empty, round values are chosen."""
 
     @classmethod
-    def up_to(cls, highest: float, ticks: int = 4, unit: Unit = Unit.NUMBER) -> Axis:
+    def up_to(cls, highest: float, ticks: int = 4, unit: AxisUnit = AxisUnit.NUMBER) -> Axis:
         """Return a linear axis from 0 to a round value of at least ``highest``."""
         highest = highest if highest > 0 and math.isfinite(highest) else 1.0
         step = nice_step(highest, ticks)
         return cls(0.0, math.ceil(highest / step - 1e-9) * step, unit=unit)
 
     @classmethod
-    def around(cls, values: Sequence[float]) -> Axis:
+    def log_around(cls, values: Sequence[float]) -> Axis:
         """Return a logarithmic ms axis with round ends, at least a decade long, that covers all positive values."""
         held = [value for value in values if value > 0 and math.isfinite(value)] or [1.0]
         low, high = log_floor(min(held) * 0.98), log_ceil(max(held))
-        return cls(low, high if high / low >= 10 else log_ceil(low * 10), log=True, unit=Unit.MILLISECONDS)
+        return cls(low, high if high / low >= 10 else log_ceil(low * 10), log=True, unit=AxisUnit.MILLISECONDS)
 
-    def share(self, value: float) -> float:
+    def position(self, value: float) -> float:
         """Return a value's relative position: 0 at ``low``, 1 at ``high``."""
         if self.log:
             place = math.log(max(value, self.low) / self.low) / math.log(self.high / self.low)
@@ -57,17 +57,17 @@ class Axis:
             place = (value - self.low) / (self.high - self.low)
         return min(max(place, 0.0), 1.0)
 
-    def ticks(self, most: int, *, across: bool = False) -> list[tuple[float, str]]:
+    def ticks(self, max_ticks: int, *, horizontal: bool = False) -> list[tuple[float, str]]:
         """Return (value, label) of the fixed ticks, or of up to ``max_ticks`` + 1 round ones; horizontal labels get a
         unit."""
-        if self.named:
-            return list(self.named)
-        label = milliseconds_label if self.unit is Unit.MILLISECONDS else rate_label
-        if across and self.unit is Unit.MILLISECONDS:
-            return [(value, text if text.endswith("s") else f"{text}ms") for value, text in self.ticks(most)]
+        if self.fixed_ticks:
+            return list(self.fixed_ticks)
+        label = milliseconds_label if self.unit is AxisUnit.MILLISECONDS else rate_label
+        if horizontal and self.unit is AxisUnit.MILLISECONDS:
+            return [(value, text if text.endswith("s") else f"{text}ms") for value, text in self.ticks(max_ticks)]
         if self.log:
-            return [(value, label(value)) for value in log_ticks(self.low, self.high, most)]
-        step = nice_step(self.high - self.low, most)
+            return [(value, label(value)) for value in log_ticks(self.low, self.high, max_ticks)]
+        step = nice_step(self.high - self.low, max_ticks)
         first = math.ceil(self.low / step - 1e-9)
         places = range(first, math.floor(self.high / step + 1e-9) + 1)
         return [(place * step, label(round(place * step, 9))) for place in places]

@@ -7,11 +7,11 @@ from collections.abc import Callable
 from statistics import median
 
 from confman_tui.results.capacity import Capacity, TrialOutcome
-from confman_tui.results.graphs.model import Axis, Graph, Line, Mark, Unit
-from confman_tui.results.model import ScenarioResult, Series
+from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark
+from confman_tui.results.model import RunSeries, ScenarioResult
 
 
-def capacity_graphs(series: Series, found: Capacity) -> list[Graph]:
+def capacity_graphs(series: RunSeries, found: Capacity) -> list[Graph]:
     """Return graphs with one point per rate, the median of its trials; none before the first trial."""
     by_rate = defaultdict[int, list[ScenarioResult]](list)
     for point, trial in zip(series.points, found.trials, strict=False):
@@ -20,25 +20,27 @@ def capacity_graphs(series: Series, found: Capacity) -> list[Graph]:
     if not any(by_rate.values()):
         return []
 
-    def line(role: str, name: str, value: Callable[[ScenarioResult], float | None], unit: Unit) -> Line:
-        scale = 1000 if unit is Unit.MILLISECONDS else 1
+    def line(role: str, name: str, value: Callable[[ScenarioResult], float | None], unit: AxisUnit) -> Line:
+        scale = 1000 if unit is AxisUnit.MILLISECONDS else 1
         known = {rate: [one for one in map(value, results) if one is not None] for rate, results in by_rate.items()}
         points = [(float(rate), median(values) / scale) for rate, values in sorted(known.items()) if values]
         return Line(role, name, points, tips=[f"{x:,.0f} {found.unit}: {name} {y:,.1f} {unit}" for x, y in points])
 
-    x = Axis.up_to(max(by_rate), unit=Unit.PER_SECOND)
+    x = Axis.up_to(max(by_rate), unit=AxisUnit.PER_SECOND)
     limit_ms = next(filter(None, by_rate.values()))[0].thresholds[0].limit / 1000
     latencies = (
         Line("asked", "threshold", [(0.0, limit_ms), (x.high, limit_ms)]),
-        line("p50", "p50", lambda result: result.outcome.p50_us, Unit.MILLISECONDS),
-        line("p99", found.objective.partition(" <")[0], lambda result: result.thresholds[0].value, Unit.MILLISECONDS),
+        line("p50", "p50", lambda result: result.outcome.p50_us, AxisUnit.MILLISECONDS),
+        line(
+            "p99", found.objective.partition(" <")[0], lambda result: result.thresholds[0].value, AxisUnit.MILLISECONDS
+        ),
     )
     rates = (
         Line("asked", "offered", [(0.0, 0.0), (x.high, x.high)]),
-        line("ok", "successful", lambda result: result.outcome.rps, Unit.PER_SECOND),
+        line("ok", "successful", lambda result: result.outcome.rps, AxisUnit.PER_SECOND),
     )
     marks = () if found.rps is None else (Mark(found.rps, f"{found.rps:,}", "knee"),)
-    y = Axis.around([point[1] for one in latencies for point in one.points if point])
+    y = Axis.log_around([point[1] for one in latencies for point in one.points if point])
     return [
         Graph(f"Latency by offered {found.unit}", "Milliseconds (logarithmic).", x, y, latencies, marks),
         Graph(f"Throughput by offered {found.unit}", "Successful requests per second.", x, x, rates, marks),

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections import Counter
 
 from confman_tui.results.comparison.metrics import STALL
-from confman_tui.results.comparison.model import Method, MetricComparison, RunComparison, Side, Unit
-from confman_tui.results.comparison.words import UNIT_WORDS, figure
+from confman_tui.results.comparison.model import ComparisonUnit, MetricComparison, RunComparison, Side, SignificanceTest
+from confman_tui.results.comparison.words import DISPLAY_UNITS, format_value
 from confman_tui.results.formatting import one_line
 from confman_tui.results.graphs.model import Axis, Graph, Line
 from confman_tui.results.graphs.of_latency import histogram_graph, percentile_graph
@@ -21,21 +21,21 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
     """Return graphs of the main metrics and, except for drills (where it would hide downtime), of latency."""
     sides = [("before", "old", comparison.old), ("after", "new", comparison.new)]
     sides = [(role, one_line(f"{word}: {side.label}" if side.label else word, 40), side) for role, word, side in sides]
-    is_drill = comparison.old.counted == "round"
+    is_drill = comparison.old.sample_kind == "round"
     names = _GRAPHED + _GRAPHED_IF_REPEATED * (max(comparison.old.runs, comparison.new.runs) > 1)
     bars = [
         _bars(one, sides)
         for one in filter(None, map(comparison.metric, names))
         if is_drill or max(*one.old_values, *one.new_values, 0.0) > one.metric.floor
     ]
-    latencies = [Latencies(_pooled(side), role, name) for role, name, side in sides]
+    latencies = [Latencies(_merged_histogram(side), role, name) for role, name, side in sides]
     return [*bars, *filter(None, (percentile_graph(latencies), histogram_graph(latencies, bins)))]
 
 
 def _bars(compared: MetricComparison, sides: list[tuple[str, str, Side]]) -> Graph:
-    metric, unit, counted = compared.metric, UNIT_WORDS[compared.metric.unit], sides[0][2].counted
-    scale = 1000 if metric.unit is Unit.MICROSECONDS else 1
-    average = "mean" if metric.method is Method.WELCH else "median"
+    metric, unit, counted = compared.metric, DISPLAY_UNITS[compared.metric.unit], sides[0][2].sample_kind
+    scale = 1000 if metric.unit is ComparisonUnit.MICROSECONDS else 1
+    average = "mean" if metric.method is SignificanceTest.WELCH else "median"
     lines, ticks, left = [], [], 0.5
     each = zip(sides, (compared.old_values, compared.new_values), (compared.old, compared.new), strict=True)
     for (role, name, _), values, middle in each:
@@ -44,14 +44,18 @@ def _bars(compared: MetricComparison, sides: list[tuple[str, str, Side]]) -> Gra
             for at, value in enumerate(values)
             for corner in ((left + at + 0.1, 0.0), (left + at + 0.9, value / scale))
         ]
-        lines.append(Line(role, name, corners, "bars", tips=[f"{figure(one, metric.unit)} {unit}" for one in values]))
-        ticks.append((left + len(values) / 2, f"{average} {figure(middle, metric.unit)} {unit}"))
+        lines.append(
+            Line(role, name, corners, "bars", tips=[f"{format_value(one, metric.unit)} {unit}" for one in values])
+        )
+        ticks.append((left + len(values) / 2, f"{average} {format_value(middle, metric.unit)} {unit}"))
         left += len(values) + 1
     y = Axis.up_to(max(*compared.old_values, *compared.new_values, 0.0) / scale, 3)
-    title = f"{metric.words if metric.words.startswith('p') else metric.words.capitalize()} by {counted} ({unit})"
+    title = f"{metric.label if metric.label.startswith('p') else metric.label.capitalize()} by {counted} ({unit})"
     about = f"{'Higher' if metric.more_is_better else 'Lower'} is better."
-    return Graph(title, about, Axis(0.0, left - 0.5, named=tuple(ticks)), y, tuple(lines))
+    return Graph(title, about, Axis(0.0, left - 0.5, fixed_ticks=tuple(ticks)), y, tuple(lines))
 
 
-def _pooled(side: Side) -> dict[int, int]:
-    return dict(sorted(sum((Counter(Latencies.read(text).slots) for text in side.histograms), Counter[int]()).items()))
+def _merged_histogram(side: Side) -> dict[int, int]:
+    return dict(
+        sorted(sum((Counter(Latencies.read(text).buckets) for text in side.histograms), Counter[int]()).items())
+    )

@@ -7,30 +7,30 @@ from collections.abc import Sequence
 from itertools import accumulate
 
 from confman_tui.core.percentiles import is_greatest, nearest_ranks
-from confman_tui.results.formatting import milliseconds, sensible
-from confman_tui.results.graphs.model import Axis, Graph, Line, Mark, Point, Unit
+from confman_tui.results.formatting import milliseconds, three_digits
+from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.results.latencies import Latencies
 
 PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p99.9": 99.9, "p99.99": 99.99, "p99.999": 99.999}
-_FINEST = 1 / 500
+_MIN_POINT_DISTANCE = 1 / 500
 """As a share of the graph's size; closer points of a curve are merged."""
 
 
 def percentile_graph(runs: Sequence[Latencies]) -> Graph | None:
     """Plot latency by percentile as HdrHistogram does, up to 1 - 1/n for n requests; None without requests."""
-    runs = [run for run in runs if run.slots]
+    runs = [run for run in runs if run.buckets]
     if not runs:
         return None
     end = max(1.0, math.log10(max(run.total for run in runs)))
-    y = Axis.around([us / 1000 for run in runs for us in (min(run.slots), max(run.slots))])
+    y = Axis.log_around([us / 1000 for run in runs for us in (min(run.buckets), max(run.buckets))])
     # nothing lies beyond the last request, and 95 would be too close to 90
     places = {name: -math.log10(1 - percent / 100) for name, percent in PERCENTILES.items() if name != "p95"}
-    x = Axis(0.0, end, named=tuple((place, name) for name, place in places.items() if place < end * 0.98))
+    x = Axis(0.0, end, fixed_ticks=tuple((place, name) for name, place in places.items() if place < end * 0.98))
     lines = []
     for run in runs:
         lines.append(Line(run.role, run.name, _curve(run, x, y)))
         known = {name: percent for name, percent in PERCENTILES.items() if not is_greatest(percent, run.total)}
-        found = dict(zip(known, nearest_ranks(run.slots, known.values()), strict=True))
+        found = dict(zip(known, nearest_ranks(run.buckets, known.values()), strict=True))
         points = [(-math.log10(1 - known[name] / 100), us / 1000) for name, us in found.items()]
         tips = [f"{run.name} {name}: {milliseconds(us)} ms" for name, us in found.items()]
         lines.append(Line(run.role, "", points, "dots", tips=tips))
@@ -43,11 +43,11 @@ def _curve(run: Latencies, x: Axis, y: Axis) -> list[Point]:
     points: list[Point] = []
     last = (-1.0, -1.0)
     start, total = 0, run.total
-    for us, upto in zip(run.slots, accumulate(run.slots.values()), strict=True):
+    for us, upto in zip(run.buckets, accumulate(run.buckets.values()), strict=True):
         for count in (start, upto):
             at = -math.log10(max(1 - count / total, 1 / total))
-            place = (x.share(at), y.share(us / 1000))
-            if abs(place[0] - last[0]) + abs(place[1] - last[1]) >= _FINEST or upto == total:
+            place = (x.position(at), y.position(us / 1000))
+            if abs(place[0] - last[0]) + abs(place[1] - last[1]) >= _MIN_POINT_DISTANCE or upto == total:
                 points.append((at, us / 1000))
                 last = place
         start = upto
@@ -56,17 +56,17 @@ def _curve(run: Latencies, x: Axis, y: Axis) -> list[Point]:
 
 def histogram_graph(runs: Sequence[Latencies], bins: int = 60) -> Graph | None:
     """Plot the share of requests in logarithmic bins, marking a single run's percentiles; None without requests."""
-    runs = [run for run in runs if run.slots]
+    runs = [run for run in runs if run.buckets]
     if not runs:
         return None
-    least, most = min(min(run.slots) for run in runs) / 1000, max(max(run.slots) for run in runs) / 1000
-    x = Axis(least / 1.05, max(most * 1.05, least * 2), log=True, unit=Unit.MILLISECONDS)
+    fastest, slowest = min(min(run.buckets) for run in runs) / 1000, max(max(run.buckets) for run in runs) / 1000
+    x = Axis(fastest / 1.05, max(slowest * 1.05, fastest * 2), log=True, unit=AxisUnit.MILLISECONDS)
     edges = [x.low * (x.high / x.low) ** (index / bins) for index in range(bins + 1)]
     lines, highest = [], 0.0
     for place, run in enumerate(runs):
         shares, total = [0.0] * bins, run.total
-        for us, count in run.slots.items():
-            shares[min(int(x.share(us / 1000) * bins), bins - 1)] += 100 * count / total
+        for us, count in run.buckets.items():
+            shares[min(int(x.position(us / 1000) * bins), bins - 1)] += 100 * count / total
         highest = max(highest, *shares)
         corners: list[Point] = []
         tips = []
@@ -75,11 +75,11 @@ def histogram_graph(runs: Sequence[Latencies], bins: int = 60) -> Graph | None:
                 # runs stand beside one another within a range
                 left, right = (low * (high / low) ** ((place + side) / len(runs)) for side in (0, 1))
                 corners += [(left, 0.0), (right, share)]
-                tips.append(f"{run.name}: {sensible(share)} % took {sensible(low)} to {sensible(high)} ms")
+                tips.append(f"{run.name}: {three_digits(share)} % took {three_digits(low)} to {three_digits(high)} ms")
         lines.append(Line(run.role, run.name, corners, "bars", tips=tips))
-    single = runs[0].slots if len(runs) == 1 else {}
+    single = runs[0].buckets if len(runs) == 1 else {}
     named = ("p50", "p95", "p99", "p99.9") if single else ()
     ranked = nearest_ranks(single, [PERCENTILES[name] for name in named]) if named else []
     marks = tuple(Mark(us / 1000, name, name) for name, us in zip(named, ranked, strict=True))
     about = "Per cent of the successful requests, by latency in milliseconds (logarithmic)."
-    return Graph("Latency histogram", about, x, Axis.up_to(highest, 3, Unit.PER_CENT), tuple(lines), marks)
+    return Graph("Latency histogram", about, x, Axis.up_to(highest, 3, AxisUnit.PER_CENT), tuple(lines), marks)

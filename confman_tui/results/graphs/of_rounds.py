@@ -12,7 +12,7 @@ def round_graphs(rounds: Sequence[DrillRound]) -> list[Graph]:
     rounds = [one for one in rounds if one.ok_per_tenth]
     start = min(max((one.ok_per_tenth[0][0] for one in rounds), default=0.0), 0.0)
     end = max(min((one.ok_per_tenth[-1][0] for one in rounds), default=0.0) + 0.1, 1.0)
-    x = Axis(start, end, named=tuple((second, f"{second}s") for second in range(ceil(start), floor(end) + 1)))
+    x = Axis(start, end, fixed_ticks=tuple((second, f"{second}s") for second in range(ceil(start), floor(end) + 1)))
     graphs = []
     for one in rounds:
         tenths = [(at, count) for at, count in one.ok_per_tenth if count and start <= at < end]

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Protocol, TypeVar
 
-from confman_tui.load.run_model import CAUSE_WORDS, Cause
+from confman_tui.load.run_model import CAUSE_TEXT, Cause
 from confman_tui.results.graphs.model import Line, Point
 
-MOST_APART_S = 0.5
+MAX_GAP_S = 0.5
 """A line is interrupted between samples that are further apart."""
 
 
@@ -24,7 +24,7 @@ class Seconds(Protocol):
         """In seconds since the epoch."""
 
     @property
-    def stood_still(self) -> bool:
+    def covers_stall(self) -> bool:
         """Whether the sample covers a generator stall, and is therefore longer than the others."""
 
 
@@ -43,9 +43,9 @@ def points_of(
     points: list[Point | None] = []
     last: _S | None = None
     for one in seconds:
-        y, start, end, level = value(one), one.start - origin, one.end - origin, edges or one.stood_still
+        y, start, end, level = value(one), one.start - origin, one.end - origin, edges or one.covers_stall
         if y is not None:
-            if last is None or _apart(last, one) or (edges and (value(last) == 0) is not (y == 0)):
+            if last is None or _needs_gap(last, one) or (edges and (value(last) == 0) is not (y == 0)):
                 points += [None, (start, y)] if level else [None]
             elif edges:
                 points.pop()  # it was drawn up to here before the next one came
@@ -54,9 +54,9 @@ def points_of(
     return points[1:]
 
 
-def _apart(last: Seconds, one: Seconds) -> bool:
+def _needs_gap(last: Seconds, one: Seconds) -> bool:
     other = getattr(one, "scenario", None) != getattr(last, "scenario", None)
-    return other or one.start - last.end > MOST_APART_S or last.stood_still or one.stood_still
+    return other or one.start - last.end > MAX_GAP_S or last.covers_stall or one.covers_stall
 
 
 def latency_lines(seconds: Sequence[Seconds], origin: float) -> list[Line]:
@@ -80,4 +80,4 @@ def failure_lines(
             bars[cause] += (one.start - origin, below), (one.end - origin, below + failed[cause])
             below += failed[cause]
     found = ((number, cause) for number, cause in enumerate(bars, 9) if bars[cause])
-    return {cause: Line(f"cause-{number}", CAUSE_WORDS[cause], bars[cause], "bars") for number, cause in found}
+    return {cause: Line(f"cause-{number}", CAUSE_TEXT[cause], bars[cause], "bars") for number, cause in found}

@@ -5,11 +5,11 @@ from __future__ import annotations
 import math
 
 
-def nice_step(span: float, most: int) -> float:
+def nice_step(span: float, max_ticks: int) -> float:
     """Return the smallest 1, 2 or 5 times a power of ten that cuts ``span`` into at most ``max_ticks`` parts."""
-    if span <= 0 or most < 1:
+    if span <= 0 or max_ticks < 1:
         return 1.0
-    return log_ceil(span / most)
+    return log_ceil(span / max_ticks)
 
 
 def log_floor(value: float) -> float:
@@ -24,7 +24,7 @@ def log_ceil(value: float) -> float:
     return next((factor * power for factor in (1, 2, 5) if value <= factor * power * (1 + 1e-9)), 10 * power)
 
 
-def log_ticks(low: float, high: float, most: int) -> list[float]:
+def log_ticks(low: float, high: float, max_ticks: int) -> list[float]:
     """Return round ticks for a logarithmic axis: 1, 2 and 5 of each decade, or fewer if there is no room."""
     first, last = math.floor(math.log10(low)), math.ceil(math.log10(high))
     for factors in ((1, 2, 5), (1, 3), (1,)):
@@ -34,9 +34,9 @@ def log_ticks(low: float, high: float, most: int) -> list[float]:
             for factor in factors
             if low * (1 - 1e-9) <= factor * 10.0**power <= high * (1 + 1e-9)
         ]
-        if len(ticks) <= max(most, 2):
+        if len(ticks) <= max(max_ticks, 2):
             return ticks
-    while len(ticks) > max(most, 2):
+    while len(ticks) > max(max_ticks, 2):
         ticks = ticks[::2]
     return ticks
 

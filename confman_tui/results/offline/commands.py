@@ -17,7 +17,7 @@ from confman_tui.checks.durability.rules import KeyState
 from confman_tui.checks.linearizability import check_linearizable
 from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.history.finding import Finding
-from confman_tui.history.jepsen import MOST_LINE_BYTES, MalformedHistoryError, ParsedHistory, lines_of
+from confman_tui.history.jepsen import MAX_LINE_BYTES, MalformedHistoryError, ParsedHistory, jepsen_lines
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import READ_BACK, Kind, Operation
 from confman_tui.results.files.formats import to_json
@@ -29,11 +29,11 @@ from confman_tui.results.store.families import SERIES_KINDS
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.results.tables.evidence import axis_lines
 from confman_tui.results.tables.findings import GLYPHS, finding_line
-from confman_tui.results.verdict import in_order
+from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.settings import Settings
 
-_STANDARD = "-"
-_EXACT = (1 << 53) - 1
+_STDIO = "-"
+_JSON_SAFE_MASK = (1 << 53) - 1
 """Digests are cut to integers that every JSON parser reads exactly."""
 
 
@@ -43,7 +43,7 @@ def run_check(settings: Settings) -> tuple[str, int]:
         raise UsageError("check takes one saved run (an ID, latest or a directory) or one history file")
     word = settings.words[0]
     checked = _check(word, RunStore(settings.output_dir))
-    verdict = in_order(filter(None, (one.reason for findings in checked.values() for one in findings)))
+    verdict = verdict_from_reasons(filter(None, (one.reason for findings in checked.values() for one in findings)))
     if settings.json:
         rows = [{"source": name, **to_json(one)} for name, findings in checked.items() for one in findings]
         document = {"version": __version__, "state": verdict.state, "exit_code": verdict.exit_code, "findings": rows}
@@ -61,9 +61,7 @@ def run_check(settings: Settings) -> tuple[str, int]:
 def _check(word: str, store: RunStore) -> dict[str, list[Finding]]:
     # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
     exists, is_folder = os.path.exists, os.path.isdir
-    if word == _STANDARD or (
-        not is_folder(word) and (exists(word) or "/" in word or word.endswith((".jsonl", ".json")))
-    ):
+    if word == _STDIO or (not is_folder(word) and (exists(word) or "/" in word or word.endswith((".jsonl", ".json")))):
         return {word: [check_linearizable(_parse(word))]}
     return check_saved(store, store.find(word))
 
@@ -71,8 +69,8 @@ def _check(word: str, store: RunStore) -> dict[str, list[Finding]]:
 def _parse(word: str) -> ParsedHistory:
     name = one_line(word, 300)
     try:
-        with os.fdopen(os.dup(0), "rb") if word == _STANDARD else Path(word).open("rb") as file:
-            parsed = ParsedHistory(iter(partial(file.readline, MOST_LINE_BYTES + 1), b""))
+        with os.fdopen(os.dup(0), "rb") if word == _STDIO else Path(word).open("rb") as file:
+            parsed = ParsedHistory(iter(partial(file.readline, MAX_LINE_BYTES + 1), b""))
     except OSError as error:
         raise UsageError(f"{name} can't be read: {os_error_text(error)}") from None
     except MalformedHistoryError as error:
@@ -98,10 +96,10 @@ def export_history(settings: Settings) -> tuple[str, int]:
     if saved.truncated:
         left_out = one_line(", ".join(sorted(saved.truncated)), 300)
         sys.stderr.write(f"confman-tui: the history was truncated, so the export lacks {left_out}\n")
-    if settings.output is None or settings.output == Path(_STANDARD):
-        return "\n".join(lines_of(operations)), EXIT_OK
+    if settings.output is None or settings.output == Path(_STDIO):
+        return "\n".join(jepsen_lines(operations)), EXIT_OK
     with replacing(settings.output) as stream:
-        stream.writelines(f"{line}\n" for line in lines_of(operations))
+        stream.writelines(f"{line}\n" for line in jepsen_lines(operations))
     return f"history: {settings.output}", EXIT_OK
 
 
@@ -114,10 +112,10 @@ def _as_registers(log: OperationLog) -> Iterator[Operation]:
         for key in sorted({swap.key for swap in log.of(Kind.CAS, namespace=listing.namespace)}):
             yield replace(listing, kind=Kind.REGISTER_READ, key=key, value=finals.get(key, 0))
     for write in log.of(*READ_BACK):
-        yield replace(write, kind=Kind.REGISTER_WRITE, value=write.value & _EXACT)
+        yield replace(write, kind=Kind.REGISTER_WRITE, value=write.value & _JSON_SAFE_MASK)
     for wanted, reads in read_back_keys(log):
         for read in reads:
             if not read.revision & BEHIND:
                 # a key that still has its seeded value is in its initial state
-                value = 0 if wanted.see(read.value) is KeyState.NOTHING else read.value & _EXACT
+                value = 0 if wanted.classify(read.value) is KeyState.NOTHING else read.value & _JSON_SAFE_MASK
                 yield replace(read, kind=Kind.REGISTER_READ, value=value)

@@ -9,8 +9,8 @@ from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.read_back import verify_again
 from confman_tui.checks.reads.finding import check_reads
 from confman_tui.checks.registry import run_checks
-from confman_tui.history.finding import Finding, Status
-from confman_tui.results.files.history_file import CHECK, SavedHistory, read_history, truncation
+from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.results.files.history_file import CHECK, SavedHistory, read_history, truncation_finding
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import ScenarioResult
@@ -20,7 +20,7 @@ from confman_tui.settings.tiers import REGISTER_NAMESPACE
 
 def check_saved(store: RunStore | None, run: StoredRun) -> dict[str, list[Finding]]:
     """Return the findings by run ID, for the run and, if it is in a store, its repeats or series steps."""
-    family = () if store is None else store.steps(run) or store.together(run)
+    family = () if store is None else store.steps(run) or store.repeats(run)
     return {one.id: _check_one(one) for one in family or (run,)}
 
 
@@ -32,7 +32,7 @@ def _check_one(run: StoredRun) -> list[Finding]:
         if result is None:
             raise ResultsError("the run has no summary, which names the nodes that were read")
     except ResultsError as error:
-        findings = [Finding(CHECK, Status.INCONCLUSIVE, str(error))]
+        findings = [Finding(CHECK, FindingStatus.INCONCLUSIVE, str(error))]
     else:
         findings = _check_history(saved, result)
     # what failed or was inconclusive stays so if it can't be checked again
@@ -52,6 +52,6 @@ def _check_history(saved: SavedHistory, result: ScenarioResult) -> list[Finding]
     if (reads := result.reads_verdict) is not None and REGISTER_NAMESPACE not in saved.truncated:
         findings.append(check_reads(history, strict=result.strict_reads, promise=(reads.promised, reads.promise))[1])
     # in part of a history, a missing operation would look like a violation
-    findings += [truncation(Status.INCONCLUSIVE)] if saved.truncated else run_checks(history)
+    findings += [truncation_finding(FindingStatus.INCONCLUSIVE)] if saved.truncated else run_checks(history)
     nothing = "nothing to check: the run wrote nothing, and --check-reads was off"
-    return findings or [Finding(CHECK, Status.INCONCLUSIVE, nothing)]
+    return findings or [Finding(CHECK, FindingStatus.INCONCLUSIVE, nothing)]

@@ -8,51 +8,53 @@ from confman_tui.cluster.elections import Election
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.account import (
-    Happening,
-    Kind,
-    Name,
-    account_of,
-    fault_words,
-    happenings,
-    member_happenings,
+    Incident,
+    IncidentKind,
+    NodeNamer,
+    cluster_incidents,
+    fault_text,
+    incidents_of,
+    membership_incidents,
     outage_cause,
 )
 from confman_tui.results.findings import findings_of
-from confman_tui.results.formatting import clock_time, milliseconds, one_line, per_cent, rate, seconds, sensible
-from confman_tui.results.headline import TONES, headline, opening
-from confman_tui.results.model import Outage, ScenarioResult, Series, ThresholdResult
+from confman_tui.results.formatting import clock_time, milliseconds, one_line, per_cent, rate, seconds, three_digits
+from confman_tui.results.headline import TONES, headline, verdict_prefix
+from confman_tui.results.model import Outage, RunSeries, ScenarioResult, ThresholdResult
 from confman_tui.results.reports.circumstances import (
-    cluster_words,
-    how_measured,
-    limits_of,
+    caveats_of,
+    cluster_text,
+    setup_tables,
     warnings_of,
 )
-from confman_tui.results.reports.model import Fact, RunData, RunReport
-from confman_tui.results.reports.story import story_of
-from confman_tui.results.statistics.repeats import added_verdicts, spreads, typical
+from confman_tui.results.reports.model import RunData, RunReport, SummaryTile
+from confman_tui.results.reports.story import time_chart_data
+from confman_tui.results.statistics.repeats import median_of, merge_verifications, spreads
 from confman_tui.results.tables import run_tables as tables
-from confman_tui.results.tables.drill_table import returns_table, rounds_table
-from confman_tui.results.tables.election_words import elections_table, happened_table
+from confman_tui.results.tables.drill_table import recovery_table, rounds_table
+from confman_tui.results.tables.election_words import elections_table, incidents_table
 from confman_tui.results.tables.health_tables import health_headline, members_table, seen_findings_table
 from confman_tui.results.tables.model import NO_TABLE, Table
 from confman_tui.results.tables.operations import operations_table
-from confman_tui.results.tables.series_table import noise_lines, steps_table, value_words, verdict_of
+from confman_tui.results.tables.series_table import noise_lines, series_metric_texts, step_value_text, steps_table
 
 
 def report_of(data: RunData) -> RunReport:
-    result, name = data.result, data.account.member_name
+    result, name = data.result, data.run_timeline.member_name
     elections = _elections(data)
-    story = story_of(data.timeline, data.account, _outages(data), _happened(data))
-    verification = added_verdicts(one.verification for one in data.results) or getattr(data.drill, "verification", None)
+    story = time_chart_data(data.timeline, data.run_timeline, _outages(data), _incidents(data))
+    verification = merge_verifications(one.verification for one in data.results) or getattr(
+        data.drill, "verification", None
+    )
     thresholds = _thresholds(data)
     verdict = data.verdict
     started = result.outcome.started if result is not None else data.started
-    happened = happened_table(_happened(data), story.origin) if story is not None and story.rows else NO_TABLE
-    said = ": ".join(filter(None, (opening(verdict), data.watched)))
-    said += f"; at the last spurious one, {why}" if (why := data.account.watched.evidence) else ""
+    happened = incidents_table(_incidents(data), story.origin) if story is not None and story.rows else NO_TABLE
+    said = ": ".join(filter(None, (verdict_prefix(verdict), data.monitoring_headline)))
+    said += f"; at the last spurious one, {why}" if (why := data.run_timeline.watched.last_spurious_evidence) else ""
     about = [
         "" if started is None else clock_time(started, "%Y-%m-%d %H:%M"),
-        cluster_words(data),
+        cluster_text(data),
         f"tier {one_line(result.tier, 20)}" if result is not None else "",
     ]
     return RunReport(
@@ -63,7 +65,7 @@ def report_of(data: RunData) -> RunReport:
         verdict=str(verdict),
         tone=TONES[verdict.state],
         headline=one_line(headline(data.ended) if data.ended is not None else said, 600),
-        facts=_facts(data, elections, verification),
+        facts=_summary_tiles(data, elections, verification),
         warnings=tuple(warnings_of(data)),
         findings=_findings(data),
         thresholds=tables.thresholds_table(thresholds),
@@ -72,9 +74,11 @@ def report_of(data: RunData) -> RunReport:
         result=result,
         measured=elections,
         wide_tables=[*filter(None, (*_steps_and_rounds(data), elections_table(elections, name), *_health(data)))],
-        tables=[*filter(None, (happened, tables.verification_table(verification, name), *_figures(result, name)))],
-        small_tables=[*filter(None, how_measured(data))],
-        limits=tuple(limits_of(data)),
+        tables=[
+            *filter(None, (happened, tables.verification_table(verification, name), *_metric_tables(result, name)))
+        ],
+        small_tables=[*filter(None, setup_tables(data))],
+        limits=tuple(caveats_of(data)),
     )
 
 
@@ -87,7 +91,7 @@ def _findings(data: RunData) -> tuple[Finding, ...]:
 
 
 def _health(data: RunData) -> list[Table]:
-    record = data.account.watched.health
+    record = data.run_timeline.watched.health
     if record.latest is None:
         return []
     members = members_table(record.latest, "Members at the end")
@@ -97,12 +101,16 @@ def _health(data: RunData) -> list[Table]:
 
 def _steps_and_rounds(data: RunData) -> list[Table]:
     if (series := data.series) is not None:
-        shape = Table("Analysis", (), (), (*verdict_of(series), *noise_lines(series)))
+        shape = Table("Analysis", (), (), (*series_metric_texts(series), *noise_lines(series)))
         return [*(steps_table(series, name) for name in series.scenarios), *[shape] * (series.capacity is None)]
-    return [table(data.drill.rounds, data.account.member_name) for table in (rounds_table, returns_table) if data.drill]
+    return [
+        table(data.drill.rounds, data.run_timeline.member_name)
+        for table in (rounds_table, recovery_table)
+        if data.drill
+    ]
 
 
-def _figures(result: ScenarioResult | None, name: Name) -> list[Table]:
+def _metric_tables(result: ScenarioResult | None, name: NodeNamer) -> list[Table]:
     if result is None:
         return []
     outcome = result.outcome
@@ -122,7 +130,9 @@ def _name(data: RunData) -> str:
 def _elections(data: RunData) -> tuple[Election, ...]:
     if data.results:
         return tuple(one for result in data.results for one in result.elections)
-    return tuple(filter(None, (one.election for one in data.drill.rounds)) if data.drill else data.account.elections)
+    return tuple(
+        filter(None, (one.election for one in data.drill.rounds)) if data.drill else data.run_timeline.elections
+    )
 
 
 def _thresholds(data: RunData) -> list[tuple[str, ThresholdResult]]:
@@ -130,7 +140,7 @@ def _thresholds(data: RunData) -> list[tuple[str, ThresholdResult]]:
     if data.series is not None and data.series.capacity is None:
         kind = data.series.kind
         return [
-            (f"{result.name}, {value_words(kind, point.value)}", one)
+            (f"{result.name}, {step_value_text(kind, point.value)}", one)
             for point in data.series.points
             for result in point.results
             for one in result.thresholds
@@ -141,7 +151,7 @@ def _thresholds(data: RunData) -> list[tuple[str, ThresholdResult]]:
     return [("", one) for one in found]
 
 
-def _breaches(verification: Verification) -> tuple[tuple[str, int], ...]:
+def _violation_counts(verification: Verification) -> tuple[tuple[str, int], ...]:
     return ("lost", verification.lost), ("diverged", verification.diverged), ("phantom", verification.phantom)
 
 
@@ -149,42 +159,44 @@ def _outages(data: RunData) -> tuple[Outage, ...]:
     if data.results:
         return tuple(one for result in data.results for one in result.outages)
     rows = data.timeline.rows
-    return data.account.outages(rows[0].at, rows[-1].at + rows[-1].seconds) if rows else ()
+    return data.run_timeline.outages(rows[0].at, rows[-1].at + rows[-1].seconds) if rows else ()
 
 
-def _happened(data: RunData) -> Sequence[Happening]:
+def _incidents(data: RunData) -> Sequence[Incident]:
     if data.result is not None:
-        return account_of(data.result, data.account.member_name)
-    account, name = data.account, data.account.member_name
-    found = [Happening(fault.at, Kind.FAULT, fault_words(fault, name)) for fault in account.faults]
-    found += member_happenings(account.watched.member_changes)
-    found += happenings(account.elections, _outages(data), account.returns, name)
+        return incidents_of(data.result, data.run_timeline.member_name)
+    account, name = data.run_timeline, data.run_timeline.member_name
+    found = [Incident(fault.at, IncidentKind.FAULT, fault_text(fault, name)) for fault in account.faults]
+    found += membership_incidents(account.watched.member_changes)
+    found += cluster_incidents(account.elections, _outages(data), account.returns, name)
     return sorted(found, key=lambda one: one.at)
 
 
-def _facts(data: RunData, elections: tuple[Election, ...], verification: Verification | None) -> tuple[Fact, ...]:
-    speed = _speed_facts(data.result) if data.result is not None else _capacity_fact(data.series)
+def _summary_tiles(
+    data: RunData, elections: tuple[Election, ...], verification: Verification | None
+) -> tuple[SummaryTile, ...]:
+    speed = _speed_tiles(data.result) if data.result is not None else _capacity_tile(data.series)
     gap = max(_outages(data), key=lambda one: one.seconds, default=None)
     many = sum(not election.stalled for election in elections)
     word = f"{many} election{'s' * (many != 1)}" if many else "no election"
-    writes: tuple[Fact, ...] = ()
+    writes: tuple[SummaryTile, ...] = ()
     if gap is not None:
         several = len(_outages(data)) > 1
-        cause = outage_cause(gap, data.account.member_name) or word
+        cause = outage_cause(gap, data.run_timeline.member_name) or word
         about = f"± {gap.uncertainty_s:.2f} s{', the longest' if several else ''}; {cause}"
-        writes = (Fact("Write downtime", f"{gap.seconds:.2f}", "s", about, "warn"),)
+        writes = (SummaryTile("Write downtime", f"{gap.seconds:.2f}", "s", about, "warn"),)
     elif data.drill is not None or (data.result is not None and data.result.outcome.writes_ok):
-        writes = (Fact("Write downtime", "none", "", word, "good"),)
+        writes = (SummaryTile("Write downtime", "none", "", word, "good"),)
     if stall := max(filter(None, (run.stall for run in (data.drill, *data.results) if run)), default=None):
         about = f"{stall.users:,} user{'s' * (stall.users != 1)} hit"
-        writes += (Fact("Client stall", f"{stall.seconds:.2f}", "s", about, "warn" if stall.users else "good"),)
-    writes += _lost_fact(verification)
+        writes += (SummaryTile("Client stall", f"{stall.seconds:.2f}", "s", about, "warn" if stall.users else "good"),)
+    writes += _lost_writes_tile(verification)
     # a drill is about its elections, any other run about its speed
     facts = (*writes, *speed) if data.drill is not None else (*speed, *writes)
-    return facts if data.result is None else (*facts, _failed_fact(data.result))
+    return facts if data.result is None else (*facts, _failed_requests_tile(data.result))
 
 
-def _speed_facts(result: ScenarioResult) -> tuple[Fact, ...]:
+def _speed_tiles(result: ScenarioResult) -> tuple[SummaryTile, ...]:
     outcome = result.outcome
     succeeded = outcome.reads_ok + outcome.writes_ok
     about = f"{succeeded:,} succeeded in {seconds(result.duration_s)}"
@@ -193,47 +205,47 @@ def _speed_facts(result: ScenarioResult) -> tuple[Fact, ...]:
     rps, p99 = outcome.rps, outcome.p99_us
     if len(result.repeats) > 1:
         spread = spreads(result).get("rps")
-        rps, typical_p99 = typical(result, "rps") or 0.0, typical(result, "p99_us")
+        rps, typical_p99 = median_of(result, "rps") or 0.0, median_of(result, "p99_us")
         p99 = p99 if typical_p99 is None else round(typical_p99)
         about = f"median of {len(result.repeats)} runs"
         if spread is not None and spread.ci95_low is not None:
-            about += f"; mean {sensible(spread.ci95_low)} … {sensible(spread.ci95_high)} (95 %)"
+            about += f"; mean {three_digits(spread.ci95_low)} … {three_digits(spread.ci95_high)} (95 %)"
     kinds = [word for word, count in (("reads", outcome.reads_ok), ("writes", outcome.writes_ok)) if count]
     name = " and ".join(kinds).capitalize() or "Requests"
     late = f"median {milliseconds(outcome.p50_us)}, max {milliseconds(outcome.max_us)} ms"
     return (
-        Fact(name, rate(rps), "req/s", about, "plain" if succeeded else "bad"),
-        Fact(
+        SummaryTile(name, rate(rps), "req/s", about, "plain" if succeeded else "bad"),
+        SummaryTile(
             "Latency p99", milliseconds(p99), "ms" if p99 is not None else "", late if p99 is not None else "", "plain"
         ),
     )
 
 
-def _capacity_fact(series: Series | None) -> tuple[Fact, ...]:
+def _capacity_tile(series: RunSeries | None) -> tuple[SummaryTile, ...]:
     if series is None or (found := series.capacity) is None:
         return ()
     if found.rps is None:
-        return (Fact("Capacity", "none", "", f"no rate was sustained at {found.objective}", "bad"),)
+        return (SummaryTile("Capacity", "none", "", f"no rate was sustained at {found.objective}", "bad"),)
     about = f"at {found.objective}" + ", not confirmed" * (not found.confirmed)
-    return (Fact("Capacity", f"{'≥ ' * found.at_least}{found.rps:,}", found.unit, about),)
+    return (SummaryTile("Capacity", f"{'≥ ' * found.is_lower_bound}{found.rps:,}", found.unit, about),)
 
 
-def _lost_fact(verification: Verification | None) -> tuple[Fact, ...]:
+def _lost_writes_tile(verification: Verification | None) -> tuple[SummaryTile, ...]:
     v = verification
     if v is None:
         return ()
     read = f"of {v.acknowledged:,} acknowledged" + (f", read from {v.nodes_read} of {v.nodes} nodes" if v.nodes else "")
     if v.failed:
-        words = [f"{count:,} {word}" for word, count in _breaches(v)[1:] if count]
-        return (Fact("Writes lost", f"{v.lost:,}", "", "; ".join([read, *words]), "bad"),)
-    if not v.judged:
-        return (Fact("Writes lost", "inconclusive", "", read, "warn" if v.missed else "plain"),)
-    return (Fact("Writes lost", "0", "", read, "good"),)
+        words = [f"{count:,} {word}" for word, count in _violation_counts(v)[1:] if count]
+        return (SummaryTile("Writes lost", f"{v.lost:,}", "", "; ".join([read, *words]), "bad"),)
+    if not v.conclusive:
+        return (SummaryTile("Writes lost", "inconclusive", "", read, "warn" if v.inconclusive else "plain"),)
+    return (SummaryTile("Writes lost", "0", "", read, "good"),)
 
 
-def _failed_fact(result: ScenarioResult) -> Fact:
+def _failed_requests_tile(result: ScenarioResult) -> SummaryTile:
     outcome = result.outcome
     if not outcome.failures:
-        return Fact("Failed requests", "0", "", f"of {outcome.requests:,}", "good")
+        return SummaryTile("Failed requests", "0", "", f"of {outcome.requests:,}", "good")
     share = per_cent(outcome.failures, outcome.requests)
-    return Fact("Failed requests", f"{outcome.failures:,}", "", f"{share} of {outcome.requests:,}", "warn")
+    return SummaryTile("Failed requests", f"{outcome.failures:,}", "", f"{share} of {outcome.requests:,}", "warn")

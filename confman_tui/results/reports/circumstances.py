@@ -11,32 +11,32 @@ from confman_tui.results.reports.model import RunData
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.run_tables import generator_table, run_table
 from confman_tui.results.tables.sentences import (
-    away_note,
-    bound_line,
+    first_seconds_line,
+    generator_bound_line,
+    monitoring_load_line,
     nodes_notes,
-    opening_line,
     rate_note,
     redirect_notes,
-    store_lines,
+    system_caveat_lines,
     timeout_note,
+    unfollowed_redirects_note,
     unsent_note,
-    watch_line,
 )
-from confman_tui.results.watch_words import pace_words
+from confman_tui.results.watch_words import polling_text
 
 _LOOPBACK = {"127.0.0.1", "localhost", "::1"}
 _LONG_GAP_S = 0.5
 _CONFMAN = "Confman"
 
 
-def part_of(document: Mapping[str, Any], name: str) -> Mapping[str, Any]:
+def section_of(document: Mapping[str, Any], name: str) -> Mapping[str, Any]:
     """Return a nested object of a document; empty if it is missing or of another type."""
     part = document.get(name)
     return part if isinstance(part, Mapping) else {}
 
 
 def nodes_of(data: RunData) -> list[str]:
-    nodes = part_of(data.document, "cluster").get("nodes")
+    nodes = section_of(data.document, "cluster").get("nodes")
     held = [node for node in nodes if isinstance(node, str)] if isinstance(nodes, list | tuple) else []
     if not held and data.result is not None:
         held = [node.node for node in data.result.outcome.by_node]
@@ -45,14 +45,14 @@ def nodes_of(data: RunData) -> list[str]:
 
 def _system(data: RunData) -> str:
     """Return the system's name and version; Confman for runs that name none."""
-    system = part_of(data.document, "cluster").get("system")
+    system = section_of(data.document, "cluster").get("system")
     return one_line(system, 40) if isinstance(system, str) and system else _CONFMAN
 
 
-def cluster_words(data: RunData) -> str:
+def cluster_text(data: RunData) -> str:
     nodes = nodes_of(data)
     count = f"{len(nodes)} node{'s' * (len(nodes) != 1)}"
-    if part_of(data.document, "settings").get("demo") is True:
+    if section_of(data.document, "settings").get("demo") is True:
         return f"{_system(data)} demo cluster" + f" of {count}" * bool(nodes)
     if not nodes:
         return _system(data)
@@ -60,14 +60,14 @@ def cluster_words(data: RunData) -> str:
     return f"{_system(data)} at {short_node(nodes[0])}{more}"
 
 
-def how_measured(data: RunData) -> list[Table]:
+def setup_tables(data: RunData) -> list[Table]:
     result = data.result
     own = [run_table(result), generator_table(result.generator)] if result is not None else []
     return [*own[:1], _settings_table(data), _machine_table(data), *own[1:]]
 
 
 def _settings_table(data: RunData) -> Table:
-    settings, cluster = part_of(data.document, "settings"), part_of(data.document, "cluster")
+    settings, cluster = section_of(data.document, "settings"), section_of(data.document, "cluster")
     timeouts = settings.get("demo") is True and settings.get("demo_election_timeout_ms")
     use = data.result.watch if data.result is not None else None
     return Table.of_pairs(
@@ -86,7 +86,7 @@ def _settings_table(data: RunData) -> Table:
         ("election timeout", isinstance(timeouts, list | tuple) and f"{'–'.join(map(str, timeouts))} ms"),
         ("heartbeat", timeouts and (heartbeat := settings.get("demo_heartbeat_ms")) and f"{heartbeat} ms"),
         ("added round-trip time", timeouts and (rtt := settings.get("demo_rtt_ms")) and f"{rtt} ms"),
-        ("watch", use and pace_words(use.pace.poll_s, use.pace.poll_alert_s, use.pace.probe_s)),
+        ("watch", use and polling_text(use.pace.poll_s, use.pace.poll_alert_s, use.pace.probe_s)),
         (
             "monitoring added",
             use and f"{use.polls:,} polls, {use.probe_writes:,} probe writes, {use.scrapes:,} scrapes",
@@ -105,7 +105,7 @@ def _members(members: object) -> str:
 
 
 def _machine_table(data: RunData) -> Table:
-    machine, versions = part_of(data.document, "machine"), part_of(data.document, "versions")
+    machine, versions = section_of(data.document, "machine"), section_of(data.document, "versions")
     cores, usable, memory = map(machine.get, ("cpu_count", "cpu_usable", "memory_bytes"))
     return Table.of_pairs(
         "Machine and versions",
@@ -135,24 +135,24 @@ def warnings_of(data: RunData) -> list[str]:
     elif result.note:
         found.append(result.note)
     if result.generator_bound is not None:
-        found.append(bound_line(result.name, result.generator_bound))
+        found.append(generator_bound_line(result.name, result.generator_bound))
     if outcome.not_started:
         found.append(f"{outcome.not_started:,} requests were scheduled but never sent, and are not in the results.")
     return [one_line(text, 400) for text in found]
 
 
-def limits_of(data: RunData) -> list[str]:
+def caveats_of(data: RunData) -> list[str]:
     result = data.result
     found: list[str] = []
     nodes = nodes_of(data)
-    is_demo = part_of(data.document, "settings").get("demo") is True
+    is_demo = section_of(data.document, "settings").get("demo") is True
     if is_demo and _system(data).startswith(_CONFMAN) and (result is None or result.fsync is not None):
         found.append("The demo cluster shows how elections behave, not how fast Confman is.")
-    if nodes and not data.watched and all(_host(node) in _LOOPBACK for node in nodes):
+    if nodes and not data.monitoring_headline and all(_host(node) in _LOOPBACK for node in nodes):
         found.append("Nodes and load shared one machine: they competed for CPU.")
     if result is None:
         return found
-    found += store_lines([result])
+    found += system_caveat_lines([result])
     found.append("Latencies are those of successful requests; failed requests are only counted.")
     longest = max((election.without_writes_s or 0.0 for election in result.elections), default=0.0)
     if result.rate is None and longest >= _LONG_GAP_S:
@@ -162,10 +162,16 @@ def limits_of(data: RunData) -> list[str]:
         )
     if len(result.repeats) < 2 and data.series is None:
         found.append("A single run does not show run-to-run variance: use --repeat 5.")
-    texts = (timeout_note(result), away_note(result), *nodes_notes(result), rate_note(result), unsent_note(result))
-    texts = (*texts, *redirect_notes(result), opening_line(result), watch_line(result))
+    texts = (
+        timeout_note(result),
+        unfollowed_redirects_note(result),
+        *nodes_notes(result),
+        rate_note(result),
+        unsent_note(result),
+    )
+    texts = (*texts, *redirect_notes(result), first_seconds_line(result), monitoring_load_line(result))
     found += [text for text in texts if text]
-    named = (result.name, result.of_scenario)
+    named = (result.name, result.catalogue_name)
     return [one_line(text if text.startswith(named) else text[:1].upper() + text[1:], 400) for text in found]
 
 

@@ -9,7 +9,7 @@ from io import TextIOWrapper
 from pathlib import Path
 
 from confman_tui.core.errors import EXIT_OK, UsageError
-from confman_tui.results.comparison.commands import BETWEEN, compare_all, sides_of
+from confman_tui.results.comparison.commands import SIDE_SEPARATOR, compare_all, sides_of
 from confman_tui.results.reports.writing import (
     HTML,
     JUNIT,
@@ -24,7 +24,7 @@ from confman_tui.results.store.run_store import RunStore
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import PROGRAM, REPORT
 
-_MOST_RUNS = 20
+_MAX_RUNS = 20
 STDOUT = Path("-")
 
 
@@ -32,8 +32,8 @@ def run_report(settings: Settings) -> tuple[str, int]:
     """Return the text for stdout (the report, or its path if saved) and the exit code. Raises UsageError."""
     if not settings.words:
         raise UsageError(f"{PROGRAM} {REPORT} takes runs (an ID, `latest` or a directory each), or two labels as A..B")
-    if len(settings.words) > _MOST_RUNS:
-        raise UsageError(f"{PROGRAM} {REPORT} takes at most {_MOST_RUNS} runs, not {len(settings.words)}")
+    if len(settings.words) > _MAX_RUNS:
+        raise UsageError(f"{PROGRAM} {REPORT} takes at most {_MAX_RUNS} runs, not {len(settings.words)}")
     store = RunStore(settings.output_dir)
     format = settings.format or HTML
     if _names_two_sides(store, settings.words):
@@ -60,4 +60,4 @@ def _names_two_sides(store: RunStore, words: Sequence[str]) -> bool:
     """Return whether the words are two labels or ``A..B``, as opposed to a path such as ``../run``."""
     if len(words) == 2:
         return all(map(store.labelled, words))
-    return len(words) == 1 and BETWEEN in words[0] and not os.path.isdir(words[0])  # noqa: PTH112 (Path raises for a long name)
+    return len(words) == 1 and SIDE_SEPARATOR in words[0] and not os.path.isdir(words[0])  # noqa: PTH112 (Path raises for a long name)

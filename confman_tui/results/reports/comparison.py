@@ -5,16 +5,21 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from confman_tui.results.comparison.comparability import Role, differing
-from confman_tui.results.comparison.model import RunComparison, Verdict
+from confman_tui.results.comparison.comparability import DifferenceKind, differing_properties
+from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
 from confman_tui.results.comparison.table import NOT_COMPARABLE, comparison_table
-from confman_tui.results.comparison.words import ABOUT, side_words, summary
+from confman_tui.results.comparison.words import LEGEND, side_text, summary
 from confman_tui.results.formatting import one_line
 from confman_tui.results.headline import TONES
 from confman_tui.results.tables.model import NO_TABLE, Table, Tone
 from confman_tui.results.verdict import label_of
 
-_KINDS = {Role.CLUSTER: "cluster", Role.BUILD: "build", Role.LOAD: "load or measurement", Role.MINOR: "minor"}
+_KINDS = {
+    DifferenceKind.CLUSTER: "cluster",
+    DifferenceKind.BUILD: "build",
+    DifferenceKind.LOAD: "load or measurement",
+    DifferenceKind.MINOR: "minor",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,7 +41,7 @@ def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[s
     parts, shown = [], NO_TABLE
     for one in comparisons:
         differed = _what_differed(one)
-        notes = side_words("old", one.old), side_words("new", one.new), *one.notes
+        notes = side_text("old", one.old), side_text("new", one.new), *one.notes
         parts.append((NO_TABLE if differed == shown else differed, replace(comparison_table(one), notes=notes), one))
         shown = differed
     warnings = [f"{one.name}: {text}" for one in comparisons for text in one.failures]
@@ -58,19 +63,19 @@ def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[s
 
 def _verdict(comparisons: Sequence[RunComparison]) -> tuple[str, Tone]:
     found = {metric.verdict for one in comparisons for metric in one.metrics}
-    if Verdict.WORSE in found:
-        return ("partly worse, partly better" if Verdict.BETTER in found else Verdict.WORSE), "bad"
-    if Verdict.BETTER in found:
-        return Verdict.BETTER, "good"
-    if Verdict.NO_DIFFERENCE in found and Verdict.TOO_FEW not in found:
-        return Verdict.NO_DIFFERENCE, "plain"
-    return (Verdict.TOO_FEW if found else "not compared"), "warn"
+    if ComparisonVerdict.WORSE in found:
+        return ("partly worse, partly better" if ComparisonVerdict.BETTER in found else ComparisonVerdict.WORSE), "bad"
+    if ComparisonVerdict.BETTER in found:
+        return ComparisonVerdict.BETTER, "good"
+    if ComparisonVerdict.NO_DIFFERENCE in found and ComparisonVerdict.TOO_FEW not in found:
+        return ComparisonVerdict.NO_DIFFERENCE, "plain"
+    return (ComparisonVerdict.TOO_FEW if found else "not compared"), "warn"
 
 
 def _what_differed(comparison: RunComparison) -> Table:
-    found = differing(comparison.old.manifests, comparison.new.manifests)
+    found = differing_properties(comparison.old.manifests, comparison.new.manifests)
     rows = [(name, old, new, _KINDS[role]) for role, name, old, new in found]
-    tones: list[Tone] = ["warn" if role is Role.LOAD else "plain" for role, *_ in found]
+    tones: list[Tone] = ["warn" if role is DifferenceKind.LOAD else "plain" for role, *_ in found]
     notes = [] if rows else ["Nothing that the runs record: settings, machine, known versions and commit are the same."]
     return Table("What differed", ("", "old", "new", "kind") if rows else (), rows, notes, 4, tones)
 
@@ -81,4 +86,4 @@ def _runs(comparisons: Sequence[RunComparison]) -> Table:
     rows = [(id, word, label_of(one.state), ", ".join(map(label_of, one.reasons))) for id, (word, one) in runs.items()]
     by_state = {state.value: tone for state, tone in TONES.items() if tone != "good"}
     tones = [by_state.get(one.state, "plain") for _, one in runs.values()]
-    return Table("Runs", ("run", "side", "verdict", "why"), rows, ABOUT, 4, tones)
+    return Table("Runs", ("run", "side", "verdict", "why"), rows, LEGEND, 4, tones)

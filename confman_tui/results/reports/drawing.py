@@ -14,21 +14,21 @@ from math import inf
 from markupsafe import Markup
 
 from confman_tui.results.formatting import one_line
-from confman_tui.results.graphs.model import Axis, Graph, Line, Mark, Point, Unit
+from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.results.reports.story import Lane, Span
-from confman_tui.results.reports.svg import QUIET, RED, clock, colour, number, path, tag
+from confman_tui.results.reports.svg import GRID_COLOUR, RED, clock, colour, number, path, tag
 
 WIDTH = 1000
 """Units of the x axis."""
 LEFT, RIGHT, TOP, BOTTOM = 112, 36, 8, 24
-_LANE, _BETWEEN = 22, 5
+_LANE_HEIGHT, _LANE_GAP = 22, 5
 _FLAG_ROW, _FLAG_ROWS = 15, 6
-_LETTER = 6.6
-_MARK_WORDS = {"fault": "┆ fault", "election": "┆ election", "gap": "write downtime (shaded)"}
+_LETTER_WIDTH = 6.6
+_MARK_LABELS = {"fault": "┆ fault", "election": "┆ election", "gap": "write downtime (shaded)"}
 
 
 @dataclass(frozen=True, slots=True)
-class Picture:
+class SvgChart:
     """A rendered chart with its title, caption and legend."""
 
     title: str
@@ -38,25 +38,25 @@ class Picture:
     svg: Markup
 
 
-def picture(graph: Graph, height: float = 180, flags: Sequence[tuple[float, str, str]] = ()) -> Picture:
+def draw_graph(graph: Graph, height: float = 180, flags: Sequence[tuple[float, str, str]] = ()) -> SvgChart:
     """Draw a graph below its ``flags``, which are (time, text, role)."""
     texts, above = _flags(flags, graph.x, LEFT)
-    lines = [part for line in graph.lines for part in _drawn(line, graph, height)]
+    lines = [part for line in graph.lines for part in _draw_line(line, graph, height)]
     inside = [_mark(mark, graph.x, above + height) for mark in graph.marks]
     inside += [tag("g", *lines, transform=f"translate(0 {above})")] if above else lines
     still: list[Markup] = []
     for value, text in graph.y.ticks(round(height / 45) * (2 if graph.y.log else 1)):
-        y = TOP + above + height * (1 - graph.y.share(value))
-        still.append(tag("path", stroke=QUIET, d=f"M{LEFT} {number(y)}h{WIDTH}"))
+        y = TOP + above + height * (1 - graph.y.position(value))
+        still.append(tag("path", stroke=GRID_COLOUR, d=f"M{LEFT} {number(y)}h{WIDTH}"))
         still.append(tag("text", text, x=LEFT - 8, y=y + 4, text_anchor="end"))
-    if graph.x.unit is not Unit.SECONDS:
+    if graph.x.unit is not AxisUnit.SECONDS:
         for mark in graph.marks:
-            at = LEFT + graph.x.share(mark.x) * WIDTH + 4
+            at = LEFT + graph.x.position(mark.x) * WIDTH + 4
             still.append(tag("text", mark.text, x=at, y=TOP + 10, fill=colour(mark.role)))
-    marked = {mark.role: _MARK_WORDS[mark.role] for mark in graph.marks if flags and mark.role in _MARK_WORDS}
+    marked = {mark.role: _MARK_LABELS[mark.role] for mark in graph.marks if flags and mark.role in _MARK_LABELS}
     legend = tuple((colour(role), word) for role, word in (*graph.legend, *marked.items()))
     svg = _frame(graph.title, graph.x, above + height, inside, still, texts=texts)
-    return Picture(graph.title, graph.about, legend, svg)
+    return SvgChart(graph.title, graph.about, legend, svg)
 
 
 def _frame(
@@ -69,7 +69,7 @@ def _frame(
     texts: Sequence[Markup] = (),
 ) -> Markup:
     """Assemble the SVG: ``inside`` zooms, ``around`` does not, and ``texts`` are drawn over both."""
-    over_time = x.unit is Unit.SECONDS
+    over_time = x.unit is AxisUnit.SECONDS
     plot = tag(
         "svg",
         *inside,
@@ -85,18 +85,18 @@ def _frame(
     ticks: list[Markup] = []
     free = left + WIDTH + RIGHT + 1.0
     # the last label matters most: earlier ones are shown where there is room
-    for value, text in reversed(x.ticks(10, across=True)):
-        at, half = left + x.share(value) * WIDTH, len(text) * _LETTER / 2
+    for value, text in reversed(x.ticks(10, horizontal=True)):
+        at, half = left + x.position(value) * WIDTH, len(text) * _LETTER_WIDTH / 2
         if at + half < free:
-            ticks.append(tag("path", class_="tick", stroke=QUIET, d=f"M{number(at)} {TOP + height:g}v4"))
+            ticks.append(tag("path", class_="tick", stroke=GRID_COLOUR, d=f"M{number(at)} {TOP + height:g}v4"))
             ticks.append(tag("text", text, x=at, y=TOP + height + 17, text_anchor="middle"))
-            free = at - half - _LETTER
+            free = at - half - _LETTER_WIDTH
     cross = tag("line", class_="cross", stroke="none", x1=-9, x2=-9, y1=TOP, y2=TOP + height)
     return tag(
         "svg",
         *around,
         plot,
-        tag("path", stroke=QUIET, d=f"M{left} {TOP + height:g}h{WIDTH}"),
+        tag("path", stroke=GRID_COLOUR, d=f"M{left} {TOP + height:g}h{WIDTH}"),
         tag("g", *ticks, class_="ticks", data_y=TOP + height),
         *([cross] if over_time else []),
         *([tag("g", *texts, class_="labels")] if texts else []),
@@ -111,16 +111,16 @@ def _frame(
 
 
 def _mark(mark: Mark, x: Axis, height: float) -> Markup:
-    start = x.share(mark.x) * WIDTH
+    start = x.position(mark.x) * WIDTH
     if mark.end is None:
         return tag("path", stroke=colour(mark.role), stroke_dasharray="4 3", d=f"M{number(start)} 0V{height:g}")
-    size = {"width": max(x.share(mark.end) * WIDTH - start, 0.8), "height": height}
+    size = {"width": max(x.position(mark.end) * WIDTH - start, 0.8), "height": height}
     return tag("rect", tag("title", mark.text), fill=colour(mark.role), fill_opacity=0.16, x=start, y=0, **size)
 
 
-def _drawn(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
+def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
     def place(point: Point) -> Point:
-        return graph.x.share(point[0]) * WIDTH, height * (1 - graph.y.share(point[1]))
+        return graph.x.position(point[0]) * WIDTH, height * (1 - graph.y.position(point[1]))
 
     tint = colour(line.role)
     tips = [tag("title", text) for text in line.tips]
@@ -149,7 +149,7 @@ def _drawn(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
         yield tag("circle", tip, fill=tint, cx=point[0], cy=point[1], r=4)
 
 
-def lanes(
+def draw_lanes(
     title: str,
     about: str,
     rows: Sequence[Lane],
@@ -158,16 +158,18 @@ def lanes(
     flags: Sequence[tuple[float, str, str]] = (),
     marks: Sequence[Mark] = (),
     left: float = LEFT,
-) -> Picture:
+) -> SvgChart:
     """Draw swimlanes below their ``flags``, which are (time, text, role). ``legend`` labels the span kinds."""
     texts, above = _flags(flags, x, left)
-    height = above + len(rows) * (_LANE + _BETWEEN)
+    height = above + len(rows) * (_LANE_HEIGHT + _LANE_GAP)
     inside = [_mark(mark, x, height) for mark in marks]
     around: list[Markup] = []
     for index, lane in enumerate(rows):
-        y = above + index * (_LANE + _BETWEEN) + _BETWEEN
+        y = above + index * (_LANE_HEIGHT + _LANE_GAP) + _LANE_GAP
         around.append(tag("text", lane.name, x=left - 8, y=TOP + y + 15, text_anchor="end"))
-        around.append(tag("rect", fill=QUIET, fill_opacity=0.5, x=left, y=TOP + y, width=WIDTH, height=_LANE))
+        around.append(
+            tag("rect", fill=GRID_COLOUR, fill_opacity=0.5, x=left, y=TOP + y, width=WIDTH, height=_LANE_HEIGHT)
+        )
         following = [*(span.start_s for span in lane.spans[1:]), x.high]
         for span, next_s in zip(lane.spans, following, strict=False):
             inside.append(_block(span, x, y))
@@ -175,12 +177,12 @@ def lanes(
                 texts.append(_label(span, next_s, x, left, TOP + y + 15))
     whole = _frame(title, x, height, inside, around, left, texts)
     kinds = {span.kind for lane in rows for span in lane.spans}
-    return Picture(title, about, tuple((colour(kind), word) for kind, word in legend.items() if kind in kinds), whole)
+    return SvgChart(title, about, tuple((colour(kind), word) for kind, word in legend.items() if kind in kinds), whole)
 
 
 def _block(span: Span, x: Axis, y: float) -> Markup:
-    start = x.share(span.start_s) * WIDTH
-    size = {"width": max(x.share(span.end_s) * WIDTH - start, 0.8), "height": _LANE}
+    start = x.position(span.start_s) * WIDTH
+    size = {"width": max(x.position(span.end_s) * WIDTH - start, 0.8), "height": _LANE_HEIGHT}
     tip = tag("title", f"{span.tip}: {clock(round(span.start_s, 3))} to {clock(round(span.end_s, 3))}")
     return tag("rect", tip, class_="span", fill=colour(span.kind), x=start, y=y, **size)
 
@@ -189,9 +191,9 @@ def _label(span: Span, next_s: float, x: Axis, left: float, y: float) -> Markup:
     """Draw a span's label inside it, or beside it for downtime, which may be short. Hidden until there is room."""
     beside = span.kind == "no-writes"
     start, end = (span.end_s, next_s) if beside else (span.start_s, span.end_s)
-    fits = (x.share(end) - x.share(start)) * WIDTH >= len(span.label) * 7 + 8
-    fill = RED if beside else None if colour(span.kind) == QUIET else "#ffffff"
-    place = {"data_t": start, "data_end": end, "x": left + x.share(start) * WIDTH + 5, "y": y}
+    fits = (x.position(end) - x.position(start)) * WIDTH >= len(span.label) * 7 + 8
+    fill = RED if beside else None if colour(span.kind) == GRID_COLOUR else "#ffffff"
+    place = {"data_t": start, "data_end": end, "x": left + x.position(start) * WIDTH + 5, "y": y}
     return tag("text", span.label, fill=fill, visibility=None if fits else "hidden", **place)
 
 
@@ -200,8 +202,8 @@ def _flags(flags: Sequence[tuple[float, str, str]], x: Axis, left: float) -> tup
     ends = [-inf] * _FLAG_ROWS
     texts = []
     for at_s, words, role in sorted(flags):
-        at, text = x.share(at_s) * WIDTH, f"⚑ {one_line(words, 70)}"
-        length = (len(text) + 2) * _LETTER
+        at, text = x.position(at_s) * WIDTH, f"⚑ {one_line(words, 70)}"
+        length = (len(text) + 2) * _LETTER_WIDTH
         turned = at + length > WIDTH + RIGHT
         start = at - length * turned
         row = next((row for row, end in enumerate(ends) if end <= start), None)

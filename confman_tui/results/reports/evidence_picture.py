@@ -10,29 +10,29 @@ from markupsafe import Markup
 from confman_tui.history.finding import Finding
 from confman_tui.results.formatting import one_line
 from confman_tui.results.graphs.model import Axis
-from confman_tui.results.reports.drawing import Picture, lanes
+from confman_tui.results.reports.drawing import SvgChart, draw_lanes
 from confman_tui.results.reports.story import Lane, Span
 from confman_tui.results.tables.evidence import lane_name
 
 _TICKS = 5
-_LEAST_SHARE = 0.004
+_MIN_BAR_SHARE = 0.004
 
 
-def evidence_picture(finding: Finding) -> Picture | None:
+def evidence_picture(finding: Finding) -> SvgChart | None:
     evidence, title = finding.evidence, f"Evidence: {one_line(finding.check)}"
     about = " ".join(one_line(note, 600) for note in evidence.notes)
     if not evidence.bars:
-        return Picture(title, about, (), Markup()) if about else None
+        return SvgChart(title, about, (), Markup()) if about else None
     (first, last), zero = evidence.span, evidence.zero
     length = max(last - first, 0.001)
     rows = []
     for bar in evidence.bars:
-        label, end = one_line(bar.label, 28), max(bar.end, bar.start + length * _LEAST_SHARE)
+        label, end = one_line(bar.label, 28), max(bar.end, bar.start + length * _MIN_BAR_SHARE)
         span = Span(bar.start - zero, end - zero, "fault" if bar.violation else "ok", "", label)
         rows.append(Lane(f"{lane_name(bar)}: {label}", (span,)))
     axis = Axis(first - zero, first - zero + length * 1.02)
     digits = max(0, -floor(log10(length / _TICKS)))
     ticks = [at for at, _ in axis.ticks(_TICKS)]
     named = [(at, f"{at:.{digits}f} s" if evidence.unit == "s" else evidence.time_text(at + zero)) for at in ticks]
-    axis = replace(axis, named=tuple(named))
-    return lanes(title, about, rows, axis, {"fault": "violation", "ok": "context"}, left=300)
+    axis = replace(axis, fixed_ticks=tuple(named))
+    return draw_lanes(title, about, rows, axis, {"fault": "violation", "ok": "context"}, left=300)

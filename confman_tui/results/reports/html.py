@@ -19,18 +19,18 @@ import jinja2
 from markupsafe import Markup
 
 from confman_tui import __version__
-from confman_tui.load.run_model import CAUSE_WORDS
+from confman_tui.load.run_model import CAUSE_TEXT
 from confman_tui.results.formatting import clock_time, short_node
 from confman_tui.results.graphs.of_comparison import comparison_graphs
 from confman_tui.results.graphs.of_latency import histogram_graph, percentile_graph
 from confman_tui.results.graphs.of_series import series_graphs
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.reports.comparison import ComparisonReport
-from confman_tui.results.reports.drawing import LEFT, WIDTH, Picture, picture
+from confman_tui.results.reports.drawing import LEFT, WIDTH, SvgChart, draw_graph
 from confman_tui.results.reports.evidence_picture import evidence_picture
 from confman_tui.results.reports.model import RunReport
-from confman_tui.results.reports.story import Story
-from confman_tui.results.reports.time_pictures import over_time, waterfall
+from confman_tui.results.reports.story import TimeChartData
+from confman_tui.results.reports.time_pictures import time_charts, waterfall
 from confman_tui.results.tables.findings import findings_table
 
 _FOLDER = "page"
@@ -42,14 +42,14 @@ class Page:
 
     anchor: str
     report: RunReport
-    time: tuple[Picture, ...]
+    time: tuple[SvgChart, ...]
     """The charts that zoom together."""
     data: Markup
     """The data that the script shows under the pointer, as JSON."""
-    evidence: tuple[Picture, ...]
-    waterfall: Picture | None
-    latency: tuple[Picture, ...]
-    series: tuple[Picture, ...]
+    evidence: tuple[SvgChart, ...]
+    waterfall: SvgChart | None
+    latency: tuple[SvgChart, ...]
+    series: tuple[SvgChart, ...]
     left: int = LEFT
     width: int = WIDTH
 
@@ -62,13 +62,13 @@ def html(reports: Sequence[RunReport], compared: ComparisonReport | None = None)
     page = _environment().get_template("report.html.j2")
     text = page.render(
         title=f"confman-tui report: {names}",
-        policy=_policy(style, script),
+        policy=_content_security_policy(style, script),
         style=Markup(style),
         script=Markup(script),
         pages=pages,
         findings_table=findings_table,
         comparison=compared,
-        pictures_of=lambda one: [picture(graph, 230 if graph.y.log else 130) for graph in comparison_graphs(one)],
+        pictures_of=lambda one: [draw_graph(graph, 230 if graph.y.log else 130) for graph in comparison_graphs(one)],
         version=__version__,
         made=clock_time(time.time(), "%Y-%m-%d %H:%M"),
     )
@@ -76,7 +76,7 @@ def html(reports: Sequence[RunReport], compared: ComparisonReport | None = None)
     return text.lstrip()
 
 
-def _policy(style: str, script: str) -> str:
+def _content_security_policy(style: str, script: str) -> str:
     return (
         f"default-src 'none'; style-src 'sha256-{_digest(style)}'; script-src 'sha256-{_digest(script)}'; "
         "img-src data:; base-uri 'none'; form-action 'none'"
@@ -107,18 +107,20 @@ def _page(report: RunReport, anchor: str) -> Page:
     return Page(
         anchor=anchor,
         report=report,
-        time=tuple(over_time(story)) if story is not None else (),
+        time=tuple(time_charts(story)) if story is not None else (),
         data=_json(_hover_data(story)) if story is not None else Markup("null"),
         evidence=tuple(filter(None, map(evidence_picture, report.findings))),
         waterfall=waterfall(report.measured, report.story.name if report.story else short_node),
-        latency=_of_latencies(_latencies(report)),
-        series=tuple(map(picture, series_graphs(report.series))) if report.series is not None else (),
+        latency=_latency_charts(_latencies(report)),
+        series=tuple(map(draw_graph, series_graphs(report.series))) if report.series is not None else (),
     )
 
 
-def _of_latencies(runs: Sequence[Latencies]) -> tuple[Picture, ...]:
+def _latency_charts(runs: Sequence[Latencies]) -> tuple[SvgChart, ...]:
     graphs = percentile_graph(runs), histogram_graph([run for run in runs if run.role != "uncorrected"])
-    return tuple(picture(graph, height) for graph, height in zip(graphs, (230, 150), strict=True) if graph is not None)
+    return tuple(
+        draw_graph(graph, height) for graph, height in zip(graphs, (230, 150), strict=True) if graph is not None
+    )
 
 
 def _latencies(report: RunReport) -> list[Latencies]:
@@ -140,7 +142,7 @@ def _json(value: Any) -> Markup:
     return jinja2.utils.htmlsafe_json_dumps(value, separators=(",", ":"))
 
 
-def _hover_data(story: Story) -> dict[str, Any]:
+def _hover_data(story: TimeChartData) -> dict[str, Any]:
     """Return the tooltip data in columns, so that each name occurs only once."""
     rows = story.rows
     leaders = list(dict.fromkeys(row.leader for row in rows if row.leader is not None))
@@ -149,7 +151,7 @@ def _hover_data(story: Story) -> dict[str, Any]:
         for name, field in (("p50", "p50_us"), ("p95", "p95_us"), ("p99", "p99_us"), ("max", "max_us"))
     }
     failed = [
-        ", ".join(f"{count:,} {CAUSE_WORDS[cause]}" for cause, count in row.failed.items()) if row.failed else 0
+        ", ".join(f"{count:,} {CAUSE_TEXT[cause]}" for cause, count in row.failed.items()) if row.failed else 0
         for row in rows
     ]
     marks = {index: row.marks for index, row in enumerate(rows) if row.marks}

@@ -9,27 +9,27 @@ from junitparser import Error, Failure, JUnitXml, Skipped, TestCase, TestSuite
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.cluster.health.model import Problem, Severity
 from confman_tui.core.errors import (
+    EXIT_INCONCLUSIVE,
     EXIT_INTERRUPTED,
     EXIT_OK,
     EXIT_THRESHOLD,
     EXIT_UNAVAILABLE,
     EXIT_UNHEALTHY,
-    EXIT_UNJUDGED,
     ExitReason,
 )
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series, ThresholdResult, ThresholdState
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.reports.model import RunData
-from confman_tui.results.tables.series_table import value_words
-from confman_tui.results.thresholds.words import failure_words
-from confman_tui.results.verdict import THRESHOLD_FAILED, bare_text, verdict_of, word_of
+from confman_tui.results.tables.series_table import step_value_text
+from confman_tui.results.thresholds.words import threshold_failure_text
+from confman_tui.results.verdict import THRESHOLD_FAILED, bare_text, short_reason, verdict_of
 
 _VERIFICATION = "acknowledged writes are kept"
 _PROGRAM = "confman-tui"
-_MOST_KEYS = 20
+_MAX_KEYS = 20
 _DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n'
 
 
@@ -69,7 +69,7 @@ def _suite(run: RunData) -> TestSuite:
         suite.add_property("rps", f"{outcome.rps:.3f}")
         if outcome.p99_us is not None:
             suite.add_property("p99_us", str(outcome.p99_us))
-    for name, cases in _parts(run):
+    for name, cases in _cases_by_scenario(run):
         for case in cases:
             case.classname = f"{_PROGRAM}.{_text(name)}"
             suite.add_testcase(case)
@@ -77,15 +77,15 @@ def _suite(run: RunData) -> TestSuite:
     return suite
 
 
-def _parts(run: RunData) -> list[tuple[str, list[TestCase]]]:
-    if run.watched:
+def _cases_by_scenario(run: RunData) -> list[tuple[str, list[TestCase]]]:
+    if run.monitoring_headline:
         case = TestCase("elections within their thresholds")
-        seen = [one.finding for one in run.account.watched.health.seen]
+        seen = [one.finding for one in run.run_timeline.watched.health.seen]
         alarms = [one.text for one in seen if one.kind is Problem.ALARM and one.severity is Severity.CRITICAL]
-        words = {word_of(reason) for reason in run.verdict.reasons}
+        words = {short_reason(reason) for reason in run.verdict.reasons}
         only_alarms = alarms and run.verdict.exit_code == EXIT_UNHEALTHY and THRESHOLD_FAILED not in words
         if run.verdict.exit_code != EXIT_OK and not only_alarms:
-            case.result = [Failure(f"{run.verdict}: {run.watched}", run.verdict.why)]
+            case.result = [Failure(f"{run.verdict}: {run.monitoring_headline}", run.verdict.why)]
         writable = TestCase("no alarm blocked writes")
         writable.result = [Failure(_text(text), "alarm") for text in alarms]
         return [(run.kind, [case, writable] if alarms else [case])]
@@ -93,20 +93,20 @@ def _parts(run: RunData) -> list[tuple[str, list[TestCase]]]:
         duration = run.result.duration_s if run.result is not None else 0.0
         thresholds = run.drill.thresholds or (run.result.thresholds if run.result is not None else ())
         cases = [_threshold(one, duration) for one in thresholds]
-        return [("drill", [*cases, _rounds(run.drill), *_checks(run.drill)])]
+        return [("drill", [*cases, _drill_limits_case(run.drill), *_checks(run.drill)])]
     if run.series is not None and run.series.capacity is not None:
         return [(run.series.scenarios[0], [_capacity(run.series)])]
     if run.series is not None:
         kind = run.series.kind
         return [
-            (f"{result.name}.{value_words(kind, point.value)}", _cases(result))
+            (f"{result.name}.{step_value_text(kind, point.value)}", _cases(result))
             for point in run.series.points
             for result in point.results
-        ] or [(kind, [_nothing()])]
-    return [(run.result.name, _cases(run.result))] if run.result is not None else [(run.kind, [_nothing()])]
+        ] or [(kind, [_incomplete_case()])]
+    return [(run.result.name, _cases(run.result))] if run.result is not None else [(run.kind, [_incomplete_case()])]
 
 
-def _rounds(drill: DrillEnded) -> TestCase:
+def _drill_limits_case(drill: DrillEnded) -> TestCase:
     case = TestCase("every round within its limits")
     broken = [_text(reason.text) for reason in drill.reasons if reason.code == EXIT_UNAVAILABLE]
     if broken:
@@ -114,11 +114,11 @@ def _rounds(drill: DrillEnded) -> TestCase:
     return case
 
 
-def _capacity(series: Series) -> TestCase:
+def _capacity(series: RunSeries) -> TestCase:
     """Return one case for a whole search, since some of its trials are meant to fail."""
     case, verdict = TestCase("capacity"), verdict_of(series)
     case.system_out = _text(series.capacity.sentence if series.capacity else "")
-    return _failed(case, verdict.reasons[0]) if verdict.exit_code else case
+    return _mark_failed(case, verdict.reasons[0]) if verdict.exit_code else case
 
 
 def _cases(result: ScenarioResult) -> list[TestCase]:
@@ -139,13 +139,13 @@ def _checks(ended: ScenarioResult | DrillEnded) -> list[TestCase]:
     reported = {one.summary for one in findings if one.exit_code}
     for reason in verdict_of(ended).reasons:
         if reason.code not in covered and bare_text(reason) not in reported:
-            cases.append(_failed(TestCase(word_of(reason)), reason))
+            cases.append(_mark_failed(TestCase(short_reason(reason)), reason))
     return cases
 
 
-def _failed(case: TestCase, reason: ExitReason, details: Sequence[str] = ()) -> TestCase:
-    kind = Error if reason.code in (EXIT_INTERRUPTED, EXIT_UNJUDGED) else Failure
-    result = kind(_text(reason.text), _text(word_of(reason)))
+def _mark_failed(case: TestCase, reason: ExitReason, details: Sequence[str] = ()) -> TestCase:
+    kind = Error if reason.code in (EXIT_INTERRUPTED, EXIT_INCONCLUSIVE) else Failure
+    result = kind(_text(reason.text), _text(short_reason(reason)))
     result.text = "\n".join(map(_text, details))
     case.result = [result]
     return case
@@ -154,13 +154,13 @@ def _failed(case: TestCase, reason: ExitReason, details: Sequence[str] = ()) -> 
 def _finding(finding: Finding) -> TestCase:
     case = TestCase(_text(finding.check))
     case.system_out = _text(f"{finding.status}: {finding.summary}")
-    return _failed(case, finding.reason, finding.evidence.notes) if finding.exit_code and finding.reason else case
+    return _mark_failed(case, finding.reason, finding.evidence.notes) if finding.exit_code and finding.reason else case
 
 
 def _threshold(threshold: ThresholdResult, duration_s: float) -> TestCase:
     case = TestCase(_text(threshold.expression), time=round(duration_s, 3))
     if threshold.failed:
-        case.result = [Failure(failure_words(threshold), str(threshold.state))]
+        case.result = [Failure(threshold_failure_text(threshold), str(threshold.state))]
     elif threshold.state is not ThresholdState.HELD:
         case.result = [Skipped("the run ended before it could be checked")]
     return case
@@ -169,16 +169,16 @@ def _threshold(threshold: ThresholdResult, duration_s: float) -> TestCase:
 def _durability(v: Verification | None, finding: Finding | None) -> TestCase:
     """Return the durability case, whose name and failure types must stay: CI servers track them."""
     case = TestCase(_VERIFICATION, time=round(v.seconds, 3) if v is not None else 0.0)
-    if v is None or finding is None or not (finding.exit_code or v.judged):
+    if v is None or finding is None or not (finding.exit_code or v.conclusive):
         case.result = [Skipped("no writes were verified")]
     elif finding.exit_code:
         kind = "lost" if v.lost else "diverged" if v.diverged else "phantom" if v.phantom else "not judged"
-        keys = [f"{one.breach}: {one.key}" for one in v.broken[:_MOST_KEYS]]
-        _failed(case, ExitReason(finding.exit_code, finding.summary, kind), [*finding.evidence.notes, *keys])
+        keys = [f"{one.breach}: {one.key}" for one in v.broken[:_MAX_KEYS]]
+        _mark_failed(case, ExitReason(finding.exit_code, finding.summary, kind), [*finding.evidence.notes, *keys])
     return case
 
 
-def _nothing() -> TestCase:
+def _incomplete_case() -> TestCase:
     case = TestCase(_VERIFICATION)
     case.result = [Error("the run was cut off: there is nothing to check", "incomplete")]
     return case

@@ -12,8 +12,8 @@ from confman_tui.results.tables.findings import findings_table
 from confman_tui.results.tables.markdown import as_markdown, escaped
 from confman_tui.results.tables.model import Tone
 
-MOST_BYTES = 64 * 1024 - 512
-_ROWS = (60, 20, 8, 3)
+MAX_BYTES = 64 * 1024 - 512
+_ROW_LIMITS = (60, 20, 8, 3)
 """Rows per table, tried in turn until the report is short enough."""
 _GLYPHS: dict[Tone, str] = {"good": "✅ ", "bad": "❌ ", "warn": "⚠️ ", "plain": ""}
 
@@ -21,14 +21,14 @@ _GLYPHS: dict[Tone, str] = {"good": "✅ ", "bad": "❌ ", "warn": "⚠️ ", "p
 def markdown(reports: Sequence[RunReport], compared: ComparisonReport | None = None) -> str:
     """Render the runs' reports and their comparison within `MAX_BYTES`, cutting long tables."""
     text = ""
-    for rows in _ROWS:
+    for rows in _ROW_LIMITS:
         parts = [_comparison(compared, rows)] if compared else []
         parts += [_run(report, rows) for report in reports]
         parts.append(f"<sub>confman-tui {escaped(__version__)}</sub>")
         text = "\n\n".join(part for part in parts if part) + "\n"
-        if len(text.encode()) <= MOST_BYTES:
+        if len(text.encode()) <= MAX_BYTES:
             return text
-    cut = text.encode()[:MOST_BYTES].decode(errors="ignore").rpartition("\n")[0]
+    cut = text.encode()[:MAX_BYTES].decode(errors="ignore").rpartition("\n")[0]
     return f"{cut}\n\nThe rest does not fit: `--format html` has it.\n"
 
 

@@ -8,12 +8,12 @@ from typing import Any
 
 from confman_tui.cluster.elections import Election
 from confman_tui.history.finding import Finding
-from confman_tui.results.account import Account
+from confman_tui.results.account import RunTimeline
 from confman_tui.results.files.timeline_rows import Timeline
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series
-from confman_tui.results.reports.story import Story
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.reports.story import TimeChartData
 from confman_tui.results.tables.model import Table, Tone
-from confman_tui.results.verdict import CUT_OFF, Verdict, verdict_of
+from confman_tui.results.verdict import ABORTED, Verdict, verdict_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,9 +28,9 @@ class RunData:
     """False: the run was killed before its end."""
     result: ScenarioResult | None = None
     drill: DrillEnded | None = None
-    series: Series | None = None
+    series: RunSeries | None = None
     timeline: Timeline = field(default_factory=Timeline)
-    account: Account = field(default_factory=Account)
+    run_timeline: RunTimeline = field(default_factory=RunTimeline)
     """Built from the recorded events; empty if they can't be read."""
     document: Mapping[str, Any] = field(default_factory=dict)
     """How it was measured: ``settings``, ``machine``, ``versions``, ``cluster``."""
@@ -38,13 +38,13 @@ class RunData:
     """In seconds since the epoch, for runs without a result."""
     problems: tuple[str, ...] = ()
     """A sentence for each file that could not be read."""
-    watched: str = ""
+    monitoring_headline: str = ""
     """Only for a run of ``confman-tui watch``."""
-    kept_verdict: Verdict = CUT_OFF
+    saved_verdict: Verdict = ABORTED
     """Used if the run has no result."""
 
     @property
-    def ended(self) -> ScenarioResult | DrillEnded | Series | None:
+    def ended(self) -> ScenarioResult | DrillEnded | RunSeries | None:
         """The series, drill or scenario result; None if the run was aborted."""
         return self.series or self.drill or self.result
 
@@ -56,11 +56,11 @@ class RunData:
 
     @property
     def verdict(self) -> Verdict:
-        return self.kept_verdict if self.ended is None else verdict_of(self.ended)
+        return self.saved_verdict if self.ended is None else verdict_of(self.ended)
 
 
 @dataclass(frozen=True, slots=True)
-class Fact:
+class SummaryTile:
     """A key metric at the top of a report."""
 
     name: str
@@ -83,12 +83,12 @@ class RunReport:
     """The state with the first reason."""
     tone: Tone
     headline: str
-    facts: tuple[Fact, ...]
+    facts: tuple[SummaryTile, ...]
     warnings: tuple[str, ...]
     findings: tuple[Finding, ...]
     thresholds: Table
-    series: Series | None
-    story: Story | None
+    series: RunSeries | None
+    story: TimeChartData | None
     result: ScenarioResult | None
     measured: tuple[Election, ...]
     """All elections, of all repeats and rounds."""

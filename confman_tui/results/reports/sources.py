@@ -8,18 +8,18 @@ from functools import reduce
 from typing import Any
 
 from confman_tui.core.errors import ExitReason
-from confman_tui.results.account import Account
-from confman_tui.results.files.series_files import ENDINGS
+from confman_tui.results.account import RunTimeline
+from confman_tui.results.files.series_files import SERIES_SUFFIXES
 from confman_tui.results.formatting import one_line
 from confman_tui.results.reports.model import RunData
-from confman_tui.results.statistics.repeats import combined
+from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.store.loader import open_run
 from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.run_store import StoredRun, is_under_way
-from confman_tui.results.verdict import CUT_OFF, Verdict, label_of
+from confman_tui.results.store.run_store import StoredRun, is_in_progress
+from confman_tui.results.verdict import ABORTED, Verdict, label_of
 from confman_tui.results.watch_words import watch_headline
 
-_SERIES_FILES = tuple(ending[1:] for ending in ENDINGS)
+_SERIES_FILES = tuple(ending[1:] for ending in SERIES_SUFFIXES)
 
 
 def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
@@ -27,15 +27,15 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     manifest, opened = run.manifest, open_run(run)
     result, drill, series, timeline = opened.result, opened.drill, opened.series, opened.timeline()
     is_watch, figures = manifest.kind == "watch", manifest.figures
-    account = opened.account() if timeline.rows or is_watch else Account()
+    account = opened.run_timeline() if timeline.rows or is_watch else RunTimeline()
     if result is not None and account.roles.nodes and "outages" not in (run.document("summary.json") or {}):
         began = result.outcome.started - result.warmup_s
         result = replace(result, outages=account.outages(began, result.outcome.ended))
     repeated = [one for other in earlier if (one := opened.read(other.result, None)) is not None]
-    result = reduce(combined, [*repeated, result]) if result is not None else None
-    document = opened.read(lambda: _circumstances(run), _from_manifest(manifest))
+    result = reduce(merge_repeats, [*repeated, result]) if result is not None else None
+    document = opened.read(lambda: _environment(run), _from_manifest(manifest))
     problems = ["A newer version of confman-tui saved this run: what it adds is not shown."] * manifest.newer
-    problems += ["The run is still in progress: these are its results so far."] * is_under_way(manifest)
+    problems += ["The run is still in progress: these are its results so far."] * is_in_progress(manifest)
     problems += [one_line(problem, 300) for problem in opened.problems]
     if not (result or drill or series or is_watch) and manifest.complete:
         problems.append("The run's folder holds no results.")
@@ -47,21 +47,21 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
         id=run.id,
         kind=manifest.kind,
         label=manifest.label,
-        complete=manifest.complete or is_under_way(manifest),
+        complete=manifest.complete or is_in_progress(manifest),
         result=result,
         drill=drill,
         series=series,
         timeline=timeline,
-        account=account,
+        run_timeline=account,
         document=document,
         started=manifest.started,
         problems=tuple(problems),
-        watched=watch_headline(account.watched, manifest.ended or seen.at) if is_watch and seen else "",
-        kept_verdict=kept if is_watch and (manifest.complete or is_under_way(manifest)) else CUT_OFF,
+        monitoring_headline=watch_headline(account.watched, manifest.ended or seen.at) if is_watch and seen else "",
+        saved_verdict=kept if is_watch and (manifest.complete or is_in_progress(manifest)) else ABORTED,
     )
 
 
-def _circumstances(run: StoredRun) -> dict[str, Any]:
+def _environment(run: StoredRun) -> dict[str, Any]:
     """Return settings, versions, machine and cluster from the summary, or else from the manifest."""
     known = _from_manifest(run.manifest)
     for kind in ("summary.json", *_SERIES_FILES):

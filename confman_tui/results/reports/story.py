@@ -8,9 +8,9 @@ from functools import partial
 from itertools import cycle, groupby, starmap
 from math import ceil
 
-from confman_tui.cluster.states import STATE_WORDS, ClusterView, NodeState, NodeView
+from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState, NodeView
 from confman_tui.history.stream_records import StreamSample
-from confman_tui.results.account import Account, Happening, Name, outage_words
+from confman_tui.results.account import Incident, NodeNamer, RunTimeline, outage_text
 from confman_tui.results.files.timeline_rows import Timeline, TimelineRow, merge_rows
 from confman_tui.results.formatting import one_line, short_node
 from confman_tui.results.graphs.model import Mark
@@ -20,7 +20,7 @@ from confman_tui.results.track import Track, V
 
 _BEFORE_S = 1.0
 """Incidents this long before the first row are shown, since an outage may begin before the load."""
-MOST_ROWS_DRAWN = 900
+MAX_ROWS_DRAWN = 900
 """About a chart's width in units; beyond it, several seconds are merged into a point."""
 
 
@@ -45,7 +45,7 @@ class Lane:
 
 
 @dataclass(frozen=True, slots=True)
-class Story:
+class TimeChartData:
     """A run's seconds and events; times are in seconds from the first row."""
 
     origin: float
@@ -62,24 +62,24 @@ class Story:
     """The incidents; each role is an `IncidentKind`."""
     warmup_s: float
     streams: tuple[StreamSample, ...] = ()
-    name: Name = short_node
+    name: NodeNamer = short_node
 
 
-def story_of(
-    timeline: Timeline, account: Account, outages: Sequence[Outage], happened: Sequence[Happening]
-) -> Story | None:
+def time_chart_data(
+    timeline: Timeline, account: RunTimeline, outages: Sequence[Outage], happened: Sequence[Incident]
+) -> TimeChartData | None:
     """Build the chart data; None if no times are known. Without events, node states come from the per-second rows."""
     rows = timeline.rows
-    roles = account.roles if account.roles.nodes else _by_rows(rows)
+    roles = account.roles if account.roles.nodes else _roles_from_rows(rows)
     origin, end = (rows[0].at, rows[-1].end) if rows else (account.watched.began, roles.known_until)
     if origin is None or end is None or end <= origin:
         return None
     # a repeated run's result has those of the earlier ones, too
     since = origin - _BEFORE_S
-    gaps = tuple(_gap(outage, origin, end, account.member_name) for outage in outages if outage.start > since)
+    gaps = tuple(_downtime_span(outage, origin, end, account.member_name) for outage in outages if outage.start > since)
     writes = [Lane("writes", gaps)] if any(row.writes_ok for row in rows) or gaps else []
-    step = max(1, ceil(len(rows) / MOST_ROWS_DRAWN))
-    return Story(
+    step = max(1, ceil(len(rows) / MAX_ROWS_DRAWN))
+    return TimeChartData(
         origin=origin,
         length_s=end - origin,
         rows=rows if step == 1 else tuple(merge_rows(rows[at : at + step]) for at in range(0, len(rows), step)),
@@ -93,14 +93,14 @@ def story_of(
     )
 
 
-def _by_rows(rows: Sequence[TimelineRow]) -> Roles:
+def _roles_from_rows(rows: Sequence[TimelineRow]) -> Roles:
     roles = Roles()
     for row in rows:
-        roles.take(ClusterView(row.at, tuple(starmap(NodeView, row.states.items())), row.leader, row.term))
+        roles.update(ClusterView(row.at, tuple(starmap(NodeView, row.states.items())), row.leader, row.term))
     return roles
 
 
-def _lanes(roles: Roles, origin: float, end: float, name_of: Name) -> Iterator[Lane]:
+def _lanes(roles: Roles, origin: float, end: float, name_of: NodeNamer) -> Iterator[Lane]:
     names = [name_of(node) for node in roles.nodes]
 
     def lane(name: str, track: Track[V], shown: Callable[[V], tuple[str, str, str]]) -> Lane:
@@ -113,7 +113,7 @@ def _lanes(roles: Roles, origin: float, end: float, name_of: Name) -> Iterator[L
         return (node_class(name, names), name, f"{name} leads") if node else ("no-leader", "", "no leader known")
 
     def was(name: str, value: tuple[NodeState, int | None]) -> tuple[str, str, str]:
-        return f"state-{value[0]}", STATE_WORDS[value[0]], f"{name}: {STATE_WORDS[value[0]]}"
+        return f"state-{value[0]}", STATE_TEXT[value[0]], f"{name}: {STATE_TEXT[value[0]]}"
 
     shades = cycle(("term-0", "term-1"))
     yield lane("leader", roles.leader, leads)
@@ -121,9 +121,9 @@ def _lanes(roles: Roles, origin: float, end: float, name_of: Name) -> Iterator[L
     yield from (lane(name, track, partial(was, name)) for name, track in zip(names, roles.nodes.values(), strict=True))
 
 
-def _gap(outage: Outage, origin: float, end: float, name: Name) -> Span:
+def _downtime_span(outage: Outage, origin: float, end: float, name: NodeNamer) -> Span:
     start_s, end_s = max(outage.start - origin, 0.0), min(outage.end, end) - origin
-    return Span(start_s, end_s, "no-writes", f"{outage.seconds:.2f} s", one_line(outage_words(outage, name), 200))
+    return Span(start_s, end_s, "no-writes", f"{outage.seconds:.2f} s", one_line(outage_text(outage, name), 200))
 
 
 def node_class(name: str, nodes: Sequence[str]) -> str:

@@ -9,9 +9,9 @@ from collections.abc import Iterable
 
 from markupsafe import Markup, escape
 
-QUIET = "#7f8a9938"
+GRID_COLOUR = "#7f8a9938"
 RED, GREY = "#d2463c", "#7b8694"
-_ROLES = {
+_ROLES_BY_COLOUR = {
     "#2b7fc3": "writes ok all after",
     "#12917a": "reads p95",
     "#c07516": "uncorrected knee election",
@@ -25,7 +25,7 @@ _ROLES = {
     "#00795c": "state-leader",
     "#0b6cb0": "state-elected",
     "#8a5a12": "state-former_leader state-stale_leader",
-    QUIET: "state-follower state-unknown state-learner state-proxy state-removed",
+    GRID_COLOUR: "state-follower state-unknown state-learner state-proxy state-removed",
     "#b06a00": "state-not_ready",
     "#86438a": "state-follower_of_dead",
     "#6a3d9a": "state-silent",
@@ -33,19 +33,19 @@ _ROLES = {
     "#5b6675": "term-0",
     "#7a8595": "term-1",
 }
-_COLOURS = {role: colour for colour, roles in _ROLES.items() for role in roles.split()}
-_ORDERED = (
+_COLOURS = {role: colour for colour, roles in _ROLES_BY_COLOUR.items() for role in roles.split()}
+_NUMBERED_PALETTE = (
     *("#0b6cb0", "#a8650f", "#007a68", "#86438a", "#55752a", "#4f5fb3", "#9a4a37", "#35717c", "#75527a"),
     *("#d2463c", "#6f7b2c", "#5b6675", "#b0447c"),
 )
-_LEADERS = ("#00795c", "#0e7490", "#3b7d23", "#14532d", "#155e63")
+_LEADER_PALETTE = ("#00795c", "#0e7490", "#3b7d23", "#14532d", "#155e63")
 """Only greens and teals, since warm colours and violets mean trouble."""
 
 
 def colour(role: str) -> str:
     """Return the colour for a role, readable on light and dark backgrounds."""
     kind, _, number = role.rpartition("-")
-    palette = _LEADERS if kind == "node" else _ORDERED
+    palette = _LEADER_PALETTE if kind == "node" else _NUMBERED_PALETTE
     return _COLOURS.get(role) or (palette[int(number) % len(palette)] if number.isdecimal() else GREY)
 
 

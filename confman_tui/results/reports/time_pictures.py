@@ -6,54 +6,54 @@ from collections.abc import Callable, Sequence
 from itertools import accumulate
 
 from confman_tui.cluster.elections import Election
-from confman_tui.cluster.states import STATE_WORDS
+from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.load.run_model import Cause
-from confman_tui.results.account import Kind, Name
+from confman_tui.results.account import IncidentKind, NodeNamer
 from confman_tui.results.files.timeline_rows import TimelineRow
 from confman_tui.results.formatting import one_line, short_node
-from confman_tui.results.graphs.model import Axis, Graph, Line, Mark, Point, Unit
+from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.results.graphs.of_streams import LEASES, WATCHES, StreamView
 from confman_tui.results.graphs.over_time import failure_lines, latency_lines, points_of
-from confman_tui.results.reports.drawing import Picture, lanes, picture
-from confman_tui.results.reports.story import Lane, Span, Story
+from confman_tui.results.reports.drawing import SvgChart, draw_graph, draw_lanes
+from confman_tui.results.reports.story import Lane, Span, TimeChartData
 from confman_tui.results.reports.svg import clock
-from confman_tui.results.tables.election_words import STEPS, short_cause, step_ends, term_words
+from confman_tui.results.tables.election_words import STEPS, short_cause, step_ends, term_text
 
-_STEPS_S = (
+_TICK_INTERVALS_S = (
     *(0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900),
     *(1800, 3600, 7200, 14_400, 21_600, 43_200, 86_400),
 )
-MOST_DRAWN = 40
+MAX_ELECTIONS_DRAWN = 40
 _NO_WRITES = {"no-writes": "write downtime"}
 
 
-def over_time(story: Story) -> list[Picture]:
-    graphs = [(throughput(story), 170), (_latency(story), 190), (_failures(story), 90)] if story.rows else []
-    graphs += [(_streams(story, view), 170) for view in (WATCHES, LEASES)]
-    faults = [(flag.x, flag.text, flag.role) for flag in story.flags if flag.role == Kind.FAULT]
+def time_charts(data: TimeChartData) -> list[SvgChart]:
+    graphs = [(throughput(data), 170), (_latency(data), 190), (_failures(data), 90)] if data.rows else []
+    graphs += [(_streams(data, view), 170) for view in (WATCHES, LEASES)]
+    faults = [(flag.x, flag.text, flag.role) for flag in data.flags if flag.role == IncidentKind.FAULT]
     # the top graph names the fault lines of all
-    shown = [picture(graph, height, () if at else faults) for at, (graph, height) in enumerate(graphs) if graph]
-    return [*shown, _lanes(story)]
+    shown = [draw_graph(graph, height, () if at else faults) for at, (graph, height) in enumerate(graphs) if graph]
+    return [*shown, _lanes(data)]
 
 
 def _axis(length_s: float) -> Axis:
-    step = next((float(step) for step in _STEPS_S if length_s / step <= 10), 86_400.0)
+    step = next((float(step) for step in _TICK_INTERVALS_S if length_s / step <= 10), 86_400.0)
     ticks = tuple((index * step, clock(index * step)) for index in range(int(length_s / step + 1e-9) + 1))
-    return Axis(0.0, length_s, unit=Unit.SECONDS, named=ticks)
+    return Axis(0.0, length_s, unit=AxisUnit.SECONDS, fixed_ticks=ticks)
 
 
-def _marks(story: Story) -> tuple[Mark, ...]:
-    warmup = [Mark(0.0, "warm-up, not measured", "warmup", story.warmup_s)] if story.warmup_s else []
-    gaps = [Mark(gap.start_s, gap.tip, "gap", gap.end_s) for gap in story.gaps]
-    lines = [flag for flag in story.flags if flag.role in (Kind.FAULT, Kind.ELECTION)]
+def _marks(data: TimeChartData) -> tuple[Mark, ...]:
+    warmup = [Mark(0.0, "warm-up, not measured", "warmup", data.warmup_s)] if data.warmup_s else []
+    gaps = [Mark(gap.start_s, gap.tip, "gap", gap.end_s) for gap in data.gaps]
+    lines = [flag for flag in data.flags if flag.role in (IncidentKind.FAULT, IncidentKind.ELECTION)]
     return (*warmup, *gaps, *lines)
 
 
-def throughput(story: Story) -> Graph:
-    rows = story.rows
+def throughput(data: TimeChartData) -> Graph:
+    rows = data.rows
 
     def each_second(count: Callable[[TimelineRow], float]) -> list[Point]:
-        found = points_of(rows, story.origin, lambda row: count(row) / max(row.seconds, 1e-3), edges=True)
+        found = points_of(rows, data.origin, lambda row: count(row) / max(row.seconds, 1e-3), edges=True)
         return list(filter(None, found))
 
     lines: list[Line] = []
@@ -64,85 +64,87 @@ def throughput(story: Story) -> Graph:
         lines.append(Line("reads", "reads", each_second(lambda row: row.ok), "area", floor))
     highest = max((point[1] for line in lines for point in line.points if point is not None), default=1.0)
     if any(row.rate for row in rows):
-        asked = points_of(rows, story.origin, lambda row: row.rate)
+        asked = points_of(rows, data.origin, lambda row: row.rate)
         lines.append(Line("asked", "target (--rate)", asked))
         highest = max(highest, *(row.rate or 0.0 for row in rows))
     about = "Successful requests per second" + (", reads on top of writes." if len(lines) > 1 else ".")
-    x, y = _axis(story.length_s), Axis.up_to(highest * 1.03, unit=Unit.PER_SECOND)
-    return Graph("Throughput", about + _coarse_words(story, "the mean of"), x, y, tuple(lines), _marks(story))
+    x, y = _axis(data.length_s), Axis.up_to(highest * 1.03, unit=AxisUnit.PER_SECOND)
+    return Graph("Throughput", about + _resolution_note(data, "the mean of"), x, y, tuple(lines), _marks(data))
 
 
-def _latency(story: Story) -> Graph | None:
-    lines = latency_lines(story.rows, story.origin)
+def _latency(data: TimeChartData) -> Graph | None:
+    lines = latency_lines(data.rows, data.origin)
     held = [point[1] for line in lines for point in line.points if point]
     if not held:
         return None
     about = "Milliseconds (logarithmic), of the requests that succeeded in each second."
-    about += _coarse_words(story, "the max of")
-    return Graph("Latency", about, _axis(story.length_s), Axis.around(held), tuple(lines), _marks(story))
+    about += _resolution_note(data, "the max of")
+    return Graph("Latency", about, _axis(data.length_s), Axis.log_around(held), tuple(lines), _marks(data))
 
 
-def _streams(story: Story, view: StreamView) -> Graph | None:
-    lines = view.lines(story.streams, story.origin, story.name, [f"member-{number}" for number in range(9)])
+def _streams(data: TimeChartData, view: StreamView) -> Graph | None:
+    lines = view.lines(data.streams, data.origin, data.name, [f"member-{number}" for number in range(9)])
     values = [point[1] for line in lines for point in line.points if point]
     if not values:
         return None
-    title, about = f"{view.title.capitalize()} latency", f"{view.about} At the end: {view.status(story.streams[-1])}."
-    return Graph(title, about, _axis(story.length_s), Axis.around(values), tuple(lines), _marks(story))
+    title, about = f"{view.title.capitalize()} latency", f"{view.about} At the end: {view.status(data.streams[-1])}."
+    return Graph(title, about, _axis(data.length_s), Axis.log_around(values), tuple(lines), _marks(data))
 
 
-def _failures(story: Story) -> Graph | None:
+def _failures(data: TimeChartData) -> Graph | None:
     def rates(row: TimelineRow) -> dict[Cause, float]:
         return {cause: count / max(row.seconds, 1e-3) for cause, count in row.failed.items()}
 
-    lines = tuple(failure_lines(story.rows, story.origin, rates).values())
+    lines = tuple(failure_lines(data.rows, data.origin, rates).values())
     if not lines:
         return None
     highest = max(point[1] for line in lines for point in line.points if point)
-    about = "Failed requests per second, by cause." + _coarse_words(story, "the mean of")
-    return Graph("Failures", about, _axis(story.length_s), Axis.up_to(highest, 3), lines, _marks(story))
+    about = "Failed requests per second, by cause." + _resolution_note(data, "the mean of")
+    return Graph("Failures", about, _axis(data.length_s), Axis.up_to(highest, 3), lines, _marks(data))
 
 
-def _coarse_words(story: Story, what: str) -> str:
-    return f" Each point is {what} {story.row_s:g} s." if story.row_s > 1 else ""
+def _resolution_note(data: TimeChartData, what: str) -> str:
+    return f" Each point is {what} {data.row_s:g} s." if data.row_s > 1 else ""
 
 
-def _lanes(story: Story) -> Picture:
+def _lanes(data: TimeChartData) -> SvgChart:
     about = "The leader, its term, and each node's state."
-    legend = {**{f"state-{state}": words for state, words in STATE_WORDS.items()}, "no-leader": "no leader known"}
-    flags = [(flag.x, flag.text, flag.role) for flag in story.flags if flag.role in (Kind.FAULT, Kind.LOAD)]
-    x, shades = _axis(story.length_s), _marks(story)
-    return lanes("Cluster", about, story.lanes, x, {**legend, **_NO_WRITES}, flags, shades)
+    legend = {**{f"state-{state}": words for state, words in STATE_TEXT.items()}, "no-leader": "no leader known"}
+    flags = [
+        (flag.x, flag.text, flag.role) for flag in data.flags if flag.role in (IncidentKind.FAULT, IncidentKind.LOAD)
+    ]
+    x, shades = _axis(data.length_s), _marks(data)
+    return draw_lanes("Cluster", about, data.lanes, x, {**legend, **_NO_WRITES}, flags, shades)
 
 
-def waterfall(elections: Sequence[Election], name: Name = short_node) -> Picture | None:
+def waterfall(elections: Sequence[Election], name: NodeNamer = short_node) -> SvgChart | None:
     """Draw the steps and write downtime of the longest elections on one scale; None without elections."""
-    held = [election for election in elections if _steps(election)]
+    held = [election for election in elections if _step_spans(election)]
     if not held:
         return None
-    longest = sorted(held, key=lambda one: one.without_writes_s or 0.0, reverse=True)[:MOST_DRAWN]
+    longest = sorted(held, key=lambda one: one.without_writes_s or 0.0, reverse=True)[:MAX_ELECTIONS_DRAWN]
     shown = [election for election in held if election in longest]
-    rows = [lane for election in shown for lane in _of_election(election, name)]
+    rows = [lane for election in shown for lane in _election_lanes(election, name)]
     about = "Seconds until each step, from the fault or from the last moment at which the old leader was seen healthy."
     about += f" The {len(shown)} longest of {len(held)}." if len(held) > len(shown) else ""
     axis = Axis.up_to(max(span.end_s for lane in rows for span in lane.spans) * 1.1, 8)
     legend = {**{f"step-{index}": words for index, (_, words) in enumerate(STEPS)}, **_NO_WRITES}
-    return lanes("Elections, step by step", about, rows, axis, legend, left=230)
+    return draw_lanes("Elections, step by step", about, rows, axis, legend, left=230)
 
 
-def _steps(election: Election) -> list[Span]:
+def _step_spans(election: Election) -> list[Span]:
     ends = step_ends(election)
     steps = zip(accumulate(ends.values(), max, initial=0.0), ends.items(), strict=False)
     return [Span(start, end, f"step-{place}", "", STEPS[place][1]) for start, (place, end) in steps if end > start]
 
 
-def _of_election(election: Election, name: Name) -> tuple[Lane, Lane]:
+def _election_lanes(election: Election, name: NodeNamer) -> tuple[Lane, Lane]:
     leader = name(election.new_leader) if election.new_leader is not None else "no leader elected"
     gap, end = election.without_writes_s, election.first_write_s
     spans = []
     if gap is not None:
         words, end = f"{gap:.2f} s ± {election.write_uncertainty_s:.2f} s write downtime", max(end or gap, gap)
         spans.append(Span(end - gap, end, "no-writes", words, "write downtime"))
-    term = "" if election.term_after is None else f", term {term_words(election)}"
+    term = "" if election.term_after is None else f", term {term_text(election)}"
     names = (one_line(short_cause(election, name), 34), one_line(f"→ {leader}{term}", 34))
-    return Lane(names[0], tuple(_steps(election))), Lane(names[1], tuple(spans))
+    return Lane(names[0], tuple(_step_spans(election))), Lane(names[1], tuple(spans))

@@ -28,7 +28,7 @@ STEP_SUMMARY = "GITHUB_STEP_SUMMARY"
 def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False) -> str:
     """Render a report, with a comparison first if there are several runs. Raises ResultsError if that is unreadable."""
     data = [
-        data_of(run, [one for one in store.together(run) if one.manifest.repeat < run.manifest.repeat]) for run in runs
+        data_of(run, [one for one in store.repeats(run) if one.manifest.repeat < run.manifest.repeat]) for run in runs
     ]
     if format == JUNIT:
         from confman_tui.results.reports.junit import junit
@@ -105,13 +105,13 @@ def append_summary(text: str, environ: Mapping[str, str]) -> Path | None:
     return path
 
 
-def reports_of_this_program(
+def write_reports_for_own_runs(
     output_dir: Path, formats: Sequence[str], began: float, environ: Mapping[str, str]
 ) -> Iterator[str]:
     """Write reports on this process's runs since ``began`` (epoch seconds), yielding a line each. Raises
     ResultsError."""
     store = RunStore(output_dir)
-    for manifest in _made_here(store.runs(since=began)):
+    for manifest in _own_runs(store.runs(since=began)):
         run = StoredRun(manifest, store.folder / manifest.id)
         for format in dict.fromkeys(formats):
             text = report_text(store, [run], format)
@@ -120,7 +120,7 @@ def reports_of_this_program(
                 yield f"report: appended to {STEP_SUMMARY}"
 
 
-def _made_here(runs: Sequence[Manifest]) -> list[Manifest]:
+def _own_runs(runs: Sequence[Manifest]) -> list[Manifest]:
     """Return this process's runs in order, without series steps and earlier repeats, which other reports include."""
     mine = sorted((one for one in runs if one.writer_pid == os.getpid()), key=lambda one: (one.started, one.id))
     last = {one.group: one.id for one in mine if one.group}

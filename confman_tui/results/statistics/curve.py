@@ -9,8 +9,8 @@ from statistics import StatisticsError, linear_regression
 
 from confman_tui.results.statistics.two_samples import t_quantile
 
-LEAST_POINTS = 3
-LEAST_BEND = 0.15
+MIN_KNEE_POINTS = 3
+MIN_BEND = 0.15
 """A knee's minimum distance from the straight line, as a share of the curve's height; less is noise."""
 
 
@@ -21,11 +21,11 @@ def knee_of_growth(users: Sequence[float], rates: Sequence[float]) -> int | None
     above the diagonal, if by at least 1 / (n - 1). Here the origin is a point too, so that the first step can be the
     knee, and `MIN_BEND` filters noise. ``users`` must be positive and ascending.
     """
-    if len(users) < LEAST_POINTS or max(rates) <= 0:
+    if len(users) < MIN_KNEE_POINTS or max(rates) <= 0:
         return None
     xs = [user / users[-1] for user in users]
     ys = [rate / max(rates) for rate in rates]
-    return _highest([y - x for x, y in zip(xs, ys, strict=True)])
+    return _knee_index([y - x for x, y in zip(xs, ys, strict=True)])
 
 
 def knee_of_decline(sizes: Sequence[float], rates: Sequence[float]) -> int | None:
@@ -33,36 +33,36 @@ def knee_of_decline(sizes: Sequence[float], rates: Sequence[float]) -> int | Non
 
     This is `knee_of_growth` for a falling curve over log sizes. ``sizes`` must be positive and ascending.
     """
-    if len(sizes) < LEAST_POINTS or max(rates) <= 0:
+    if len(sizes) < MIN_KNEE_POINTS or max(rates) <= 0:
         return None
     span = math.log(sizes[-1] / sizes[0])
     xs = [math.log(size / sizes[0]) / span for size in sizes]
     top = max(rates)
     above = [rate / top + x - 1 for x, rate in zip(xs, rates, strict=True)]
-    found = _highest(above)
+    found = _knee_index(above)
     # the curve does not end lower than it began
     return None if found == len(sizes) - 1 else found
 
 
-def _highest(above: Sequence[float]) -> int | None:
+def _knee_index(above: Sequence[float]) -> int | None:
     """Return the index of the first highest point above the line; None if it is not high enough."""
     best = max(range(len(above)), key=lambda index: (above[index], -index))
-    enough = max(1 / len(above), LEAST_BEND)
+    enough = max(1 / len(above), MIN_BEND)
     return best if above[best] >= enough * (1 - 1e-9) else None
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class LinearFit:
     """A straight line through measurements."""
 
     slope: float
-    start: float
-    fit: float
-    within: float | None
+    intercept: float
+    r_squared: float
+    slope_margin: float | None
     """Half the 95 % confidence interval of the slope; None with two points, through which any line goes."""
 
 
-def line_through(xs: Sequence[float], ys: Sequence[float]) -> Line | None:
+def fit_line(xs: Sequence[float], ys: Sequence[float]) -> LinearFit | None:
     """Fit a least-squares line (slope interval: Draper & Smith, 1.4); None with fewer than two different xs."""
     try:
         slope, start = linear_regression(xs, ys)
@@ -76,4 +76,4 @@ def line_through(xs: Sequence[float], ys: Sequence[float]) -> Line | None:
         middle = sum(xs) / len(xs)
         spread = sum((x - middle) ** 2 for x in xs)
         within = t_quantile(len(xs) - 2) * math.sqrt(left / (len(xs) - 2) / spread)
-    return Line(slope, start, 1.0 if whole == 0 else max(0.0, 1 - left / whole), within)
+    return LinearFit(slope, start, 1.0 if whole == 0 else max(0.0, 1 - left / whole), within)

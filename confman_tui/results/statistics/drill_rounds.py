@@ -7,10 +7,10 @@ from statistics import median
 
 from confman_tui.core.percentiles import is_greatest, percentile
 from confman_tui.results.formatting import rounded
-from confman_tui.results.headline_metric import HeadlineMetric, Topic
+from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import DrillRound
 
-_OF_ELECTION = {
+_ELECTION_FIELDS = {
     "detect_s": "detected_s",
     "claim_s": "claim_s",
     "elect_s": "serving_s",
@@ -24,41 +24,41 @@ _OF_ELECTION = {
 P95 = 95.0
 SINCE_FAULT = ("detect_s", "elect_s", "agree_s", "first_write_s", "recover90_s")
 """The metrics that are points in time, in seconds from the fault."""
-LASTING = ("without_writes_s", "client_stall_s", "return_s")
-ROUND_MEASURES = (*SINCE_FAULT, *LASTING)
-BACK_STEPS = ("answers_s", "follows_s", "caught_up_s")
+DURATIONS = ("without_writes_s", "client_stall_s", "return_s")
+ROUND_MEASURES = (*SINCE_FAULT, *DURATIONS)
+RECOVERY_STEPS = ("answers_s", "follows_s", "caught_up_s")
 """In seconds from the end of the fault; `round_metrics` prefixes them with ``back_``."""
 
 
-def figures_of(round_: DrillRound) -> dict[str, float | None]:
+def round_metrics(round_: DrillRound) -> dict[str, float | None]:
     """Return a round's metrics in seconds; None for what was not seen.
 
     `SINCE_FAULT` are the times until the leader's loss was detectable, a node led, all nodes agreed, a write succeeded,
     and throughput was back at 90 %. Write downtime (``without_writes_s``) may begin just before or after the fault, so
     it can differ from ``first_write_s``. ``return_s`` is the recovery time after the fault's end.
     """
-    figures = {name: getattr(round_.election, field, None) for name, field in _OF_ELECTION.items()}
+    figures = {name: getattr(round_.election, field, None) for name, field in _ELECTION_FIELDS.items()}
     if round_.downtime is not None:
         figures["without_writes_s"], figures["uncertainty_s"] = round_.downtime
     elif round_.judged and figures["without_writes_s"] is None:
         figures["without_writes_s"] = 0.0  # leaving the round out would raise the median
     figures["client_stall_s"] = round_.client_stall_s
-    figures |= {f"back_{name}": getattr(round_.back, name, None) for name in BACK_STEPS}
+    figures |= {f"back_{name}": getattr(round_.back, name, None) for name in RECOVERY_STEPS}
     return {name: rounded(value) for name, value in {**figures, "return_s": round_.return_s}.items()}
 
 
 def downtimes(rounds: Sequence[DrillRound]) -> list[float]:
     """Return each checked round's write downtime in seconds: the one source for headline, verdict, tables and JSON."""
-    return [figures_of(round_)["without_writes_s"] or 0.0 for round_ in rounds if round_.judged]
+    return [round_metrics(round_)["without_writes_s"] or 0.0 for round_ in rounds if round_.judged]
 
 
-def restarted(rounds: Sequence[DrillRound]) -> tuple[int, float]:
+def restart_progress(rounds: Sequence[DrillRound]) -> tuple[int, float]:
     """Return the members that a rolling restart brought back, and the seconds from first stop to last recovery."""
     done = [round_ for round_ in rounds if round_.return_s is not None]
     return len(done), (done[-1].ended or 0.0) - (done[0].began or 0.0) if done else 0.0
 
 
-def summary_of(rounds: Sequence[DrillRound]) -> list[str]:
+def drill_metric_texts(rounds: Sequence[DrillRound]) -> list[str]:
     return [metric.text for metric in drill_metrics(rounds)]
 
 
@@ -66,14 +66,14 @@ def drill_metrics(rounds: Sequence[DrillRound]) -> list[HeadlineMetric]:
     """Return how far a drill got and, if a round was checked, its write downtime."""
     total, gaps = rounds[0].total if rounds else 0, downtimes(rounds)
     if any(round_.rolling for round_ in rounds):
-        count, took_s = restarted(rounds)
+        count, took_s = restart_progress(rounds)
         took = f" in {took_s:.0f} s" * bool(count)
-        progress = HeadlineMetric(Topic.RESTARTS, f"{count} of {total} members restarted{took}")
+        progress = HeadlineMetric(HeadlineTopic.RESTARTS, f"{count} of {total} members restarted{took}")
         downtime = f"total write downtime {rounded(sum(gaps)):.2f} s"
     else:
-        progress = HeadlineMetric(Topic.OTHER, f"{len(gaps)} of {total} rounds checked")
+        progress = HeadlineMetric(HeadlineTopic.OTHER, f"{len(gaps)} of {total} rounds checked")
         downtime = f"write downtime median {rounded(median(gaps)):.2f} s, max {max(gaps):.2f} s" if gaps else ""
-    return [progress, HeadlineMetric(Topic.DOWNTIME, downtime)] if gaps else [progress]
+    return [progress, HeadlineMetric(HeadlineTopic.DOWNTIME, downtime)] if gaps else [progress]
 
 
 def distribution(values: Sequence[float]) -> dict[str, float | None]:
@@ -91,8 +91,8 @@ def distribution(values: Sequence[float]) -> dict[str, float | None]:
 
 def distributions(rounds: Sequence[DrillRound]) -> dict[str, dict[str, float | None]]:
     """Return the distribution of each metric over the checked rounds."""
-    judged = [figures_of(round_) for round_ in rounds if round_.judged]
-    names = (*ROUND_MEASURES, *(f"back_{name}" for name in BACK_STEPS))
+    judged = [round_metrics(round_) for round_ in rounds if round_.judged]
+    names = (*ROUND_MEASURES, *(f"back_{name}" for name in RECOVERY_STEPS))
     return {name: distribution([value for row in judged if (value := row[name]) is not None]) for name in names}
 
 

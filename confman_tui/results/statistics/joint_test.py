@@ -25,22 +25,22 @@ from random import Random
 from typing import Any
 
 ERROR_RATE = 0.05
-_ALL_UP_TO = 6_500
+_MAX_EXHAUSTIVE_SPLITS = 6_500
 """Enough for eight runs a side; beyond that, a fixed random sample of splits is used."""
-_DRAWN = 4_999
-_GROUPS = 100
-_LEAST_IN_COMMON = 3
+_RANDOM_SPLITS = 4_999
+_TARGET_GROUPS_PER_SIDE = 100
+_MIN_METRICS_TO_POOL = 3
 
-_Choose = Callable[[Sequence[float]], tuple[float, ...]]
+_Selector = Callable[[Sequence[float]], tuple[float, ...]]
 
 
 @dataclass(frozen=True, slots=True)
-class Measured:
+class MetricSamples:
     """The values of one metric in all runs."""
 
     values: tuple[float | None, ...]
     """One value per run, the old runs first; None if a run lacks the metric."""
-    least: float
+    min_change: float
     """The smallest difference that matters: a share (0.05 is 5 %) or, if not ``relative``, in the values' unit."""
     relative: bool = True
     weight: float = 1.0
@@ -58,21 +58,21 @@ class _Scaled:
     count: int
     squares: float
     """The sum of their squares; 0: all are equal, or there are too few."""
-    least: float
+    min_change: float
     weight: float
     is_log: bool
 
     @property
-    def freedom(self) -> int:
+    def degrees_of_freedom(self) -> int:
         return self.count - 2
 
 
-def can_differ(old: int, new: int) -> bool:
+def has_enough_runs(old: int, new: int) -> bool:
     """Return whether the actual split and its mirror are at most 5 % of all: true from 4 against 4, or 3 against 5."""
     return old > 0 and new > 0 and 2 / math.comb(old + new, old) <= ERROR_RATE
 
 
-def chances_together(metrics: Sequence[Measured], old: int) -> list[float]:
+def adjusted_p_values(metrics: Sequence[MetricSamples], old: int) -> list[float]:
     """Return each metric's p-value, adjusted for all metrics. The first ``old`` values of each are the old runs."""
     if not metrics:
         return []
@@ -80,7 +80,7 @@ def chances_together(metrics: Sequence[Measured], old: int) -> list[float]:
     scaled = [_scaled(metric, (*few, *many)) for metric in metrics]
     chosen = len(few) * len(few[0])
     # the first split is the actual one
-    rows = [_statistics(scaled, take, chosen) for take in _divisions(len(few) + len(many), len(few))]
+    rows = [_statistics(scaled, take, chosen) for take in _splits(len(few) + len(many), len(few))]
     order = sorted(range(len(metrics)), key=lambda at: -rows[0][at])
     # sums of the same numbers in another order differ in their last digits
     found = [rows[0][at] * (1 - 1e-9) for at in order]
@@ -106,24 +106,24 @@ def _grouped(runs: int, old: int) -> tuple[list[tuple[int, ...]], ...]:
     leftover runs (under 1 %) are dropped.
     """
     sides = sorted((range(old), range(old, runs)), key=len)
-    size = max(1, len(sides[0]) // _GROUPS)
+    size = max(1, len(sides[0]) // _TARGET_GROUPS_PER_SIDE)
     draw = Random(f"{runs} {old}")
     dealt = sides if size == 1 else [draw.sample(side, len(side)) for side in sides]
     return tuple([tuple(side[at : at + size]) for at in range(0, len(side) - size + 1, size)] for side in dealt)
 
 
 @lru_cache(maxsize=32)
-def _divisions(runs: int, old: int) -> tuple[_Choose, ...]:
+def _splits(runs: int, old: int) -> tuple[_Selector, ...]:
     """Return a selector of the old side for each split, the actual split first. Mirror images are skipped."""
     mirrored = 2 * old == runs
-    if math.comb(runs, old) <= _ALL_UP_TO * (2 if mirrored else 1):
-        return tuple(_taker(places) for places in combinations(range(runs), old) if not mirrored or places[0] == 0)
+    if math.comb(runs, old) <= _MAX_EXHAUSTIVE_SPLITS * (2 if mirrored else 1):
+        return tuple(_selector(places) for places in combinations(range(runs), old) if not mirrored or places[0] == 0)
     draw = Random(f"{runs} {old}")
-    drawn = (tuple(draw.sample(range(runs), old)) for _ in range(_DRAWN))
-    return tuple(_taker(places) for places in (tuple(range(old)), *drawn))
+    drawn = (tuple(draw.sample(range(runs), old)) for _ in range(_RANDOM_SPLITS))
+    return tuple(_selector(places) for places in (tuple(range(old)), *drawn))
 
 
-def _taker(places: Sequence[int]) -> _Choose:
+def _selector(places: Sequence[int]) -> _Selector:
     if len(places) == 1:
         (only,) = places
         return lambda values: (values[only],)
@@ -131,14 +131,14 @@ def _taker(places: Sequence[int]) -> _Choose:
     return taker  # type: ignore[no-any-return]
 
 
-def _scaled(metric: Measured, groups: Sequence[tuple[int, ...]]) -> _Scaled:
+def _scaled(metric: MetricSamples, groups: Sequence[tuple[int, ...]]) -> _Scaled:
     held = [[value for place in group if (value := metric.values[place]) is not None] for group in groups]
     there = [value for values in held for value in values]
     is_log = metric.relative and min(there, default=0.0) > 0
     if is_log:
         there = [math.log(value) for value in there]
     centre = math.fsum(there) / len(there) if there else 0.0
-    least = metric.least * abs(centre) if metric.relative else metric.least
+    least = metric.min_change * abs(centre) if metric.relative else metric.min_change
     around = iter([value - centre for value in there])
     counts = [len(values) for values in held]
     squares = math.fsum((value - centre) ** 2 for value in there)
@@ -148,13 +148,13 @@ def _scaled(metric: Measured, groups: Sequence[tuple[int, ...]]) -> _Scaled:
         count=len(there),
         # a smaller sum is only rounding of equal values
         squares=squares if len(there) > 2 and squares > 1e-24 * (1 + centre * centre) else 0.0,
-        least=math.log1p(metric.least) if is_log else least,
+        min_change=math.log1p(metric.min_change) if is_log else least,
         weight=metric.weight,
         is_log=is_log,
     )
 
 
-def _statistics(metrics: Sequence[_Scaled], take: _Choose, old: int) -> list[float]:
+def _statistics(metrics: Sequence[_Scaled], take: _Selector, old: int) -> list[float]:
     """Return each metric's squared statistic in one split; 0 if the difference is unknown or too small to matter."""
     apart: list[float] = []
     variances: list[float] = []
@@ -172,32 +172,32 @@ def _statistics(metrics: Sequence[_Scaled], take: _Choose, old: int) -> list[flo
         total = sum(take(metric.values))
         within = metric.squares - total * total * share
         apart.append(total * share)
-        variances.append(max(within, 1e-12 * metric.squares) / metric.freedom)
+        variances.append(max(within, 1e-12 * metric.squares) / metric.degrees_of_freedom)
         shares.append(share)
-    freedom, common = _in_common(metrics, variances)
+    freedom, common = _prior_variance(metrics, variances)
     found = []
     for metric, difference, variance, share in zip(metrics, apart, variances, shares, strict=True):
-        if not variance or abs(difference) < metric.least:
+        if not variance or abs(difference) < metric.min_change:
             found.append(0.0)
             continue
         if metric.is_log:
-            own = metric.freedom
+            own = metric.degrees_of_freedom
             variance = common if math.isinf(freedom) else (freedom * common + own * variance) / (freedom + own)
         found.append((metric.weight * difference) ** 2 / (variance * share))
     return found
 
 
-def _in_common(metrics: Sequence[_Scaled], variances: Sequence[float]) -> tuple[float, float]:
+def _prior_variance(metrics: Sequence[_Scaled], variances: Sequence[float]) -> tuple[float, float]:
     """Return (degrees of freedom, variance) of Smyth's prior, estimated from the moments of log s².
 
     Infinite degrees mean that the variances differ only by chance, 0 that they have nothing in common.
     """
     known = [
-        (math.log(variance), metric.freedom / 2)
+        (math.log(variance), metric.degrees_of_freedom / 2)
         for metric, variance in zip(metrics, variances, strict=True)
         if metric.is_log and variance
     ]
-    if len(known) < _LEAST_IN_COMMON:
+    if len(known) < _MIN_METRICS_TO_POOL:
         return 0.0, 0.0
     # digamma(x) - log x = -1/2x - 1/12x², trigamma(x) = 1/x + 1/2x² + 1/6x³
     levels = [log + 0.5 / half + 1 / (12 * half * half) for log, half in known]

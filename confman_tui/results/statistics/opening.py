@@ -5,7 +5,7 @@ from __future__ import annotations
 from confman_tui.results.model import ScenarioResult
 
 
-def opening_matters(result: ScenarioResult) -> bool:
+def first_seconds_differ(result: ScenarioResult) -> bool:
     """Return whether throughput differs from the rest by 10 %, or the median is 20 % higher, or p99 is double."""
     first = result.outcome.opening
     if first is None:

@@ -16,7 +16,7 @@ from confman_tui.results.statistics.noise import spread
 from confman_tui.results.thresholds.evaluation import worst
 
 MEASURES: tuple[Measure, ...] = get_args(Measure)
-MOST_BROKEN_KEYS = 1000
+MAX_BROKEN_KEYS = 1000
 VERDICT_COUNTS = ("acknowledged", "refused", "unknown", "lost", "stale", "recovered", "phantom", "checked")
 _MORE_COUNTS = ("diverged", "not_caught_up", "unproven", "late", "unread", "by_probe")
 """Counts that may be missing in documents of early versions."""
@@ -51,7 +51,7 @@ def runs_of(result: ScenarioResult) -> tuple[Repetition, ...]:
     return result.repeats or (repetition_of(result),)
 
 
-def combined(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioResult:
+def merge_repeats(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioResult:
     """Return the latest result with the elections, verdicts and warnings of all runs, so that no problem is lost."""
     before = runs_of(earlier)
     return replace(
@@ -61,9 +61,9 @@ def combined(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioResult:
         returns=(*earlier.returns, *latest.returns),
         membership_changes=(*earlier.membership_changes, *latest.membership_changes),
         outages=(*earlier.outages, *latest.outages),
-        verification=added_verdicts((earlier.verification, latest.verification)),
-        reads_verdict=added_reads((earlier.reads_verdict, latest.reads_verdict)),
-        watch=latest.watch.with_more(earlier.watch) if latest.watch and earlier.watch else latest.watch,
+        verification=merge_verifications((earlier.verification, latest.verification)),
+        reads_verdict=merge_reads_verdicts((earlier.reads_verdict, latest.reads_verdict)),
+        watch=latest.watch.plus(earlier.watch) if latest.watch and earlier.watch else latest.watch,
         generator_bound=latest.generator_bound or earlier.generator_bound,
         outcome=replace(latest.outcome, invalid=latest.outcome.invalid or earlier.outcome.invalid),
         findings=worst_of_each((*earlier.findings, *latest.findings)),
@@ -72,7 +72,7 @@ def combined(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioResult:
     )
 
 
-def added_verdicts(verdicts: Iterable[Verification | None]) -> Verification | None:
+def merge_verifications(verdicts: Iterable[Verification | None]) -> Verification | None:
     """Sum the counts, with the node count of the run that read the fewest nodes; None if nothing was verified."""
     given = [verdict for verdict in verdicts if verdict is not None]
     if not given:
@@ -86,13 +86,13 @@ def added_verdicts(verdicts: Iterable[Verification | None]) -> Verification | No
         asked=any(verdict.asked for verdict in given),
         **{name: sum(getattr(verdict, name) for verdict in given) for name in (*VERDICT_COUNTS, *_MORE_COUNTS)},
         seconds=sum(verdict.seconds for verdict in given),
-        broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MOST_BROKEN_KEYS],
+        broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MAX_BROKEN_KEYS],
         note="; ".join(dict.fromkeys(verdict.note for verdict in given if verdict.note)),
         without=tuple(dict.fromkeys(chain.from_iterable(verdict.without for verdict in given))),
     )
 
 
-def added_reads(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdict | None:
+def merge_reads_verdicts(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdict | None:
     """Sum the read checks of several runs; None if reads were never checked."""
     given = [verdict for verdict in verdicts if verdict is not None]
     if len(given) < 2:
@@ -105,7 +105,7 @@ def added_reads(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdict | None:
         stale_by_node=dict(sum((Counter(verdict.stale_by_node) for verdict in given), Counter())),
         oldest_s=oldest.oldest_s,
         oldest_uncertainty_s=oldest.oldest_uncertainty_s,
-        broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MOST_BROKEN_KEYS],
+        broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MAX_BROKEN_KEYS],
         enough=all(verdict.enough for verdict in given),
         note="; ".join(dict.fromkeys(verdict.note for verdict in given if verdict.note)),
         promised=oldest.promised,
@@ -127,6 +127,6 @@ def spreads(result: ScenarioResult) -> dict[str, Spread]:
     return {measure: spread(of_runs) for measure, of_runs in values.items() if of_runs}
 
 
-def typical(result: ScenarioResult, measure: str) -> float | None:
+def median_of(result: ScenarioResult, measure: str) -> float | None:
     values = values_of(result, measure)
     return spread(values).median if values else None

@@ -2,46 +2,46 @@
 
 from __future__ import annotations
 
-from confman_tui.results.model import ScenarioResult, Series, SeriesKind, SeriesPoint
-from confman_tui.results.statistics.curve import Line, knee_of_decline, knee_of_growth, line_through
-from confman_tui.results.statistics.repeats import typical
+from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
+from confman_tui.results.statistics.curve import LinearFit, fit_line, knee_of_decline, knee_of_growth
+from confman_tui.results.statistics.repeats import median_of
 
 
-def whole_points(series: Series) -> tuple[SeriesPoint, ...]:
+def usable_points(series: RunSeries) -> tuple[SeriesPoint, ...]:
     """Return the steps that were completed, had successful requests, and were not generator-bound."""
     return tuple(
         point
         for point in series.points
-        if len(point.results) == len(series.scenarios) and all(map(_is_whole, point.results))
+        if len(point.results) == len(series.scenarios) and all(map(_is_usable, point.results))
     )
 
 
-def _is_whole(result: ScenarioResult) -> bool:
+def _is_usable(result: ScenarioResult) -> bool:
     return not result.outcome.stopped_early and result.outcome.rps > 0 and result.generator_bound is None
 
 
-def knee_of(series: Series) -> SeriesPoint | None:
+def knee_of(series: RunSeries) -> SeriesPoint | None:
     """Return the step at the knee of throughput; None without a knee, or unless users or payloads vary."""
-    points = whole_points(series)
+    points = usable_points(series)
     if series.kind not in (SeriesKind.USERS, SeriesKind.PAYLOAD) or not points:
         return None
     values = [float(point.value) for point in points]
-    rates = [typical_rps(point) for point in points]
+    rates = [median_rps(point) for point in points]
     rule = knee_of_growth if series.kind is SeriesKind.USERS else knee_of_decline
     found = rule(values, rates)
     return None if found is None else points[found]
 
 
-def typical_rps(point: SeriesPoint) -> float:
-    return typical(point.results[0], "rps") or 0.0
+def median_rps(point: SeriesPoint) -> float:
+    return median_of(point.results[0], "rps") or 0.0
 
 
-def slope_of(series: Series, scenario: str, measure: str = "p50_us") -> Line | None:
+def slope_of(series: RunSeries, scenario: str, measure: str = "p50_us") -> LinearFit | None:
     """Fit latency in ms against thousands of keys; None with fewer than two sizes."""
     pairs = [
         (result.entries_before / 1000, value / 1000)
-        for point in whole_points(series)
+        for point in usable_points(series)
         for result in point.results
-        if result.name == scenario and (value := typical(result, measure)) is not None
+        if result.name == scenario and (value := median_of(result, measure)) is not None
     ]
-    return line_through([x for x, _ in pairs], [y for _, y in pairs]) if len(pairs) > 1 else None
+    return fit_line([x for x, _ in pairs], [y for _, y in pairs]) if len(pairs) > 1 else None

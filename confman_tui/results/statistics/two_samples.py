@@ -16,9 +16,9 @@ from itertools import accumulate
 from statistics import NormalDist, fmean, variance
 
 CONFIDENCE = 0.95
-_EXACT_UP_TO = 50
+_MAX_EXACT_VALUES = 50
 """For both sides together; beyond that, Mann-Whitney's normal approximation is accurate enough."""
-_SORTED_UP_TO = 10_000
+_MAX_DIFFERENCES_TO_SORT = 10_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +33,7 @@ class Shift:
     """The two-sided p-value; None with too few values."""
 
     @property
-    def is_certain(self) -> bool:
+    def is_significant(self) -> bool:
         if self.p is None or self.low is None or self.high is None:
             return False
         return self.p <= 1 - CONFIDENCE + 1e-12 and (self.low > 0 or self.high < 0)
@@ -165,7 +165,7 @@ class _Differences:
         old, new = self._old, self._new
         # for each old value, the part of the new ones with which it may form the difference
         first, end = [0] * len(old), [len(new)] * len(old)
-        while sum(end) - sum(first) > _SORTED_UP_TO:
+        while sum(end) - sum(first) > _MAX_DIFFERENCES_TO_SORT:
             middles = sorted(
                 new[(low + high) // 2] - before for before, low, high in zip(old, first, end, strict=True) if low < high
             )
@@ -190,7 +190,7 @@ def rank_sum_p(old: Sequence[float], new: Sequence[float]) -> float:
     count, other = len(old), len(new)
     ranks = _double_ranks([*old, *new])
     found = sum(ranks[:count])
-    if count + other <= _EXACT_UP_TO:
+    if count + other <= _MAX_EXACT_VALUES:
         not_above = _rank_sums(tuple(sorted(ranks)), count)
         sums, totals = not_above
         at = bisect_right(sums, found)
@@ -238,7 +238,7 @@ def _rank_sums(ranks: tuple[int, ...], chosen: int) -> tuple[list[int], list[int
 def _interval_rank(count: int, other: int, confidence: float) -> int:
     """Return k such that the k-th smallest and largest differences bound the interval; 0 with too few values."""
     tail = (1 - confidence) / 2
-    if count + other > _EXACT_UP_TO:
+    if count + other > _MAX_EXACT_VALUES:
         spread = math.sqrt(count * other * (count + other + 1) / 12)
         return max(0, math.floor(count * other / 2 - NormalDist().inv_cdf(1 - tail) * spread))
     # without ties, U is the rank sum less the smallest there can be

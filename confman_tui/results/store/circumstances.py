@@ -15,7 +15,7 @@ from confman_tui.results.store.manifest import Machine
 
 
 @dataclass(frozen=True, slots=True)
-class Circumstances:
+class RunEnvironment:
     """The manifest details that are the same for all runs of one process."""
 
     versions: dict[str, str]
@@ -27,9 +27,9 @@ class Circumstances:
     """When this process was started; None if the system doesn't say."""
 
 
-def circumstances_here() -> Circumstances:
+def collect_environment() -> RunEnvironment:
     commit, branch = commit_of(Path())
-    return Circumstances(
+    return RunEnvironment(
         versions=packages_of(versions()),
         machine=machine_of(machine(), versions()),
         git_commit=commit,

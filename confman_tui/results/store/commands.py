@@ -7,10 +7,10 @@ from collections.abc import Sequence
 
 from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.results.formatting import one_line
-from confman_tui.results.store.listing import list_runs, shown, shown_as_json, steps_listed
+from confman_tui.results.store.listing import list_runs, run_details_json, run_details_text, steps_list_text
 from confman_tui.results.store.run_store import RunStore, remove_runs
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import PROGRAM, RUNS, WORDS
+from confman_tui.settings.setting import ARGUMENT_USAGE, PROGRAM, RUNS
 from confman_tui.settings.values import closest, label
 
 
@@ -21,7 +21,9 @@ def run_runs(settings: Settings) -> tuple[str, int]:
     if verb not in commands:
         close = closest(verb, commands)
         hint = f"did you mean {close}? T" if close else "t"
-        raise UsageError(f"'{one_line(verb, 40)}' is not a command of {PROGRAM} {RUNS}; {hint}here are {WORDS[RUNS]}")
+        raise UsageError(
+            f"'{one_line(verb, 40)}' is not a command of {PROGRAM} {RUNS}; {hint}here are {ARGUMENT_USAGE[RUNS]}"
+        )
     _check_flags(settings, verb)
     return commands[verb](RunStore(settings.output_dir), settings, words)
 
@@ -38,7 +40,7 @@ def _check_flags(settings: Settings, verb: str) -> None:
                 raise UsageError(f"{flag} can't be used with {PROGRAM} {RUNS} {verb}; it belongs to {RUNS} {owner}")
 
 
-def _one(words: Sequence[str], verb: str, what: str = "ID") -> str:
+def _single_argument(words: Sequence[str], verb: str, what: str = "ID") -> str:
     if len(words) != 1:
         raise UsageError(f"{PROGRAM} {RUNS} {verb} takes {what}, and nothing else")
     return words[0]
@@ -51,11 +53,11 @@ def _list(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[st
 
 
 def _show(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
-    run = store.find(_one(words, "show"))
+    run = store.find(_single_argument(words, "show"))
     if settings.json:
-        return shown_as_json(run), EXIT_OK
+        return run_details_json(run), EXIT_OK
     steps = [step.manifest for step in store.steps(run)]
-    return shown(run) + (f"\n\n{steps_listed(run.manifest, steps)}" if steps else ""), EXIT_OK
+    return run_details_text(run) + (f"\n\n{steps_list_text(run.manifest, steps)}" if steps else ""), EXIT_OK
 
 
 def _label(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
@@ -73,42 +75,44 @@ def _label(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[s
 def _rm(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
     if not words:
         raise UsageError(f"{PROGRAM} {RUNS} rm takes the ID of each run to remove")
-    chosen = store.chosen(words)
-    if not _agreed(settings, tuple(one.id for one in chosen)):
+    chosen = store.select_for_removal(words)
+    if not _confirm_removal(settings, tuple(one.id for one in chosen)):
         return "nothing is removed", EXIT_OK
-    return _gone(remove_runs(chosen)), EXIT_OK
+    return _removed_text(remove_runs(chosen)), EXIT_OK
 
 
 def _prune(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
     if words or settings.keep is None:
         raise UsageError(f"{PROGRAM} {RUNS} prune takes --keep N: how many of the newest runs to keep")
-    beyond = tuple(one.id for one in store.beyond(settings.keep))
+    beyond = tuple(one.id for one in store.prunable(settings.keep))
     if not beyond:
         return f"nothing to remove: no more than {settings.keep:,} runs are saved", EXIT_OK
-    if not _agreed(settings, beyond):
+    if not _confirm_removal(settings, beyond):
         return "nothing is removed", EXIT_OK
-    return _gone(store.prune(settings.keep)), EXIT_OK
+    return _removed_text(store.prune(settings.keep)), EXIT_OK
 
 
-def _agreed(settings: Settings, ids: Sequence[str]) -> bool:
+def _confirm_removal(settings: Settings, ids: Sequence[str]) -> bool:
     """Prompt on a terminal; elsewhere ``--yes`` is required, or UsageError is raised."""
     if settings.yes:
         return True
     if not (sys.stdin.isatty() and sys.stderr.isatty()):
-        raise UsageError(f"{_counted(ids)} would be removed: {_some(ids)}; --yes removes without asking")
-    sys.stderr.write(f"remove {_counted(ids)}: {_some(ids)}? [y/N] ")
+        raise UsageError(
+            f"{_run_count_text(ids)} would be removed: {_first_ids_text(ids)}; --yes removes without asking"
+        )
+    sys.stderr.write(f"remove {_run_count_text(ids)}: {_first_ids_text(ids)}? [y/N] ")
     sys.stderr.flush()
     return sys.stdin.readline().strip().lower() in ("y", "yes")
 
 
-def _counted(ids: Sequence[str]) -> str:
+def _run_count_text(ids: Sequence[str]) -> str:
     return f"{len(ids):,} run{'s' * (len(ids) != 1)}"
 
 
-def _some(ids: Sequence[str], most: int = 5) -> str:
-    more = f" and {len(ids) - most:,} more" if len(ids) > most else ""
-    return one_line(", ".join(ids[:most]), 400) + more
+def _first_ids_text(ids: Sequence[str], limit: int = 5) -> str:
+    more = f" and {len(ids) - limit:,} more" if len(ids) > limit else ""
+    return one_line(", ".join(ids[:limit]), 400) + more
 
 
-def _gone(ids: Sequence[str]) -> str:
-    return f"{_counted(ids)} removed: {_some(ids)}"
+def _removed_text(ids: Sequence[str]) -> str:
+    return f"{_run_count_text(ids)} removed: {_first_ids_text(ids)}"

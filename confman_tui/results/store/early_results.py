@@ -12,16 +12,16 @@ import msgspec
 
 from confman_tui.results.files.drill_files import read_drill
 from confman_tui.results.files.election_files import election_document
-from confman_tui.results.files.formats import DAMAGE, read_json, write_json
+from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, read_json, write_json
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.results.files.series_files import read_series
 from confman_tui.results.files.summary import read_summary
 from confman_tui.results.formatting import iso
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series, SeriesKind
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind
 from confman_tui.results.statistics.repeats import runs_of
 from confman_tui.results.store.circumstances import machine_of, packages_of
-from confman_tui.results.store.manifest import Cluster, Manifest, Watch, write_manifest
-from confman_tui.results.store.measured import judged, measured, series_figures
+from confman_tui.results.store.manifest import ClusterInfo, Manifest, MonitoringInfo, write_manifest
+from confman_tui.results.store.measured import manifest_fields_of, outcome_fields, series_run_metrics
 from confman_tui.results.store.run_folder import RUNS, id_for
 from confman_tui.settings.scenarios import DRILL_NAME
 
@@ -30,7 +30,7 @@ _RUN_ID = "run_id"
 """The field of a document that names its run's folder; those of early versions have none."""
 
 
-def take_in(output_dir: Path) -> Iterator[str]:
+def migrate_early_results(output_dir: Path) -> Iterator[str]:
     """Copy each 0.1.0 result into ``runs/``, yielding a sentence per failure.
 
     The original file stays and gets the run's ID, so that a run that is removed later does not come back.
@@ -40,24 +40,24 @@ def take_in(output_dir: Path) -> Iterator[str]:
             continue
         try:
             if f'"{_RUN_ID}"'.encode() not in path.read_bytes():
-                _take_in(path)
+                _migrate_file(path)
         except OSError as error:
             yield f"{path} is not among the runs: {os_error_text(error)}"
         except ResultsError as error:
             yield str(error)
-        except DAMAGE:
+        except INVALID_DOCUMENT_ERRORS:
             yield f"{path} is not among the runs: it contains invalid values"
 
 
-def _take_in(path: Path) -> None:
+def _migrate_file(path: Path) -> None:
     document = read_json(path, "result")
     if path.name.endswith(_SERIES):
         series, result = read_series(path), None
-        manifest, stem = _of_series(series), path.name.removesuffix(".json").removesuffix(f"_{series.kind}")
+        manifest, stem = _series_manifest(series), path.name.removesuffix(".json").removesuffix(f"_{series.kind}")
     else:
         result, _ = read_summary(path)
-        manifest, stem = _of_run(result), f"{result.tier}-{result.name}"
-    manifest = msgspec.structs.replace(manifest, **_circumstances(document))
+        manifest, stem = _run_manifest(result), f"{result.tier}-{result.name}"
+    manifest = msgspec.structs.replace(manifest, **_environment_fields(document))
     folder = path.parent / RUNS / manifest.id
     partial = folder.with_name(f".{folder.name}")
     if not folder.exists():
@@ -68,7 +68,7 @@ def _take_in(path: Path) -> None:
                 shutil.copy2(file, partial)
             if result is not None and manifest.kind == "drill":
                 ended = _upgraded_drill(partial / f"{stem}.json", result)
-                figures = msgspec.structs.replace(manifest.figures, **judged(ended))
+                figures = msgspec.structs.replace(manifest.figures, **outcome_fields(ended))
                 manifest = msgspec.structs.replace(manifest, figures=figures)
             write_manifest(partial, manifest)
             partial.rename(folder)
@@ -77,14 +77,14 @@ def _take_in(path: Path) -> None:
     write_json(path, {**document, _RUN_ID: folder.name})
 
 
-def _of_run(result: ScenarioResult) -> Manifest:
+def _run_manifest(result: ScenarioResult) -> Manifest:
     started = result.repeats[0].started if result.repeats else result.outcome.started
     return Manifest(
         id=id_for(started, result.name, result.tier),
         kind="drill" if result.name == DRILL_NAME else "scenario",
         started=started,
         scenario=result.name,
-        of_scenario=result.of_scenario,
+        of_scenario=result.catalogue_name,
         tier=result.tier,
         complete=True,
         users=result.users,
@@ -94,11 +94,11 @@ def _of_run(result: ScenarioResult) -> Manifest:
         warmup_s=result.warmup_s,
         entries_before=result.entries_before,
         request_timeout_s=result.request_timeout_s,
-        **measured(result),
+        **manifest_fields_of(result),
     )
 
 
-def _of_series(series: Series) -> Manifest:
+def _series_manifest(series: RunSeries) -> Manifest:
     runs = [run for point in series.points for result in point.results for run in runs_of(result)]
     started, ended = min(run.started for run in runs), max(run.started + run.duration_s for run in runs)
     sweep = series.kind is SeriesKind.ENTRIES
@@ -114,7 +114,7 @@ def _of_series(series: Series) -> Manifest:
         ended=ended,
         duration_s=ended - started,
         stopped_early=series.stopped_early,
-        figures=series_figures(series),
+        figures=series_run_metrics(series),
     )
 
 
@@ -132,15 +132,15 @@ def _upgraded_drill(path: Path, load: ScenarioResult) -> DrillEnded:
     return read_drill(path)
 
 
-def _circumstances(document: dict[str, Any]) -> dict[str, Any]:
+def _environment_fields(document: dict[str, Any]) -> dict[str, Any]:
     settings, versions = document["settings"], document["versions"]
     demo, poll_s = settings["demo"], settings["poll_s"]
     return {
         "workers": settings["workers"] + settings["expect_workers"],
-        "watch": Watch(poll_s=poll_s, alert_s=poll_s, probe_s=settings["probe_s"]),
+        "watch": MonitoringInfo(poll_s=poll_s, alert_s=poll_s, probe_s=settings["probe_s"]),
         "versions": packages_of(versions),
         "machine": machine_of(document["machine"], versions),
-        "cluster": Cluster(
+        "cluster": ClusterInfo(
             nodes=tuple(document["cluster"]["nodes"]), entry=settings["host"], demo=demo, fsync=False if demo else None
         ),
     }

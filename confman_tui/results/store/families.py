@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from confman_tui.results.model import SeriesKind
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.verdict import State
-from confman_tui.settings.values import size_words
+from confman_tui.settings.values import format_size
 
 SERIES_KINDS = ("series", "sweep")
 """The kinds of runs that have steps. A capacity search is a series."""
@@ -39,11 +39,11 @@ def step_value(step: Manifest, series: Manifest) -> str:
     if series.kind == "sweep":
         return f"{step.entries_before or 0:,} keys"
     if series.scenario == f"{series.of_scenario}-{SeriesKind.PAYLOAD}":
-        return size_words(step.payload_bytes or 0)
+        return format_size(step.payload_bytes or 0)
     return "" if step.rate is None else f"{step.rate:,.0f}/s"
 
 
-def distinct(runs: Iterable[Manifest]) -> list[Manifest]:
+def without_copies(runs: Iterable[Manifest]) -> list[Manifest]:
     """Drop runs whose folder is a copy of another's; the copy has the longer name."""
     longest_first = sorted(runs, key=lambda run: (len(run.id), run.id), reverse=True)
     return list({run.origin: run for run in longest_first}.values())
@@ -55,13 +55,13 @@ class Families:
     def __init__(self, runs: Iterable[Manifest]) -> None:
         self._repeats: defaultdict[str, list[Manifest]] = defaultdict(list)
         self._steps: defaultdict[str, list[Manifest]] = defaultdict(list)
-        for one in sorted(distinct(runs), key=lambda run: (run.started, run.id)):
+        for one in sorted(without_copies(runs), key=lambda run: (run.started, run.id)):
             if one.group:
                 self._repeats[one.group].append(one)
             if one.parent:
                 self._steps[one.parent].append(one)
 
-    def together(self, run: Manifest) -> list[Manifest]:
+    def repeats(self, run: Manifest) -> list[Manifest]:
         """Return the run and its repeats (``--repeat``), in order."""
         return sorted(self._repeats.get(run.group, [run]), key=lambda one: one.repeat)
 

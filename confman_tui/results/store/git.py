@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-_MOST_LINKS = 5
-_LARGEST = 4 * 1024 * 1024
+_MAX_SYMBOLIC_REFS = 5
+_MAX_FILE_BYTES = 4 * 1024 * 1024
 _ID = r"[0-9a-f]{40}|[0-9a-f]{64}"
 
 
@@ -37,8 +37,8 @@ def _head(git: Path) -> tuple[str, str]:
     common = git / "commondir"
     shared = (git / _text(common).strip()) if common.is_file() else git
     name = "HEAD"
-    for _ in range(_MOST_LINKS):
-        value = _value(git, shared, name)
+    for _ in range(_MAX_SYMBOLIC_REFS):
+        value = _read_ref(git, shared, name)
         named = re.fullmatch(r"ref: (refs/[^\s]+)", value)
         if named is None:
             commit = value if re.fullmatch(_ID, value) else ""
@@ -49,7 +49,7 @@ def _head(git: Path) -> tuple[str, str]:
     return "", ""
 
 
-def _value(git: Path, shared: Path, name: str) -> str:
+def _read_ref(git: Path, shared: Path, name: str) -> str:
     for place in (git, shared):
         if (place / name).is_file():
             return _text(place / name).strip()
@@ -62,6 +62,6 @@ def _value(git: Path, shared: Path, name: str) -> str:
 
 
 def _text(path: Path) -> str:
-    if path.stat().st_size > _LARGEST:
+    if path.stat().st_size > _MAX_FILE_BYTES:
         raise ValueError("larger than any of git's files of that kind")
     return path.read_text(encoding="utf-8")

@@ -44,7 +44,7 @@ class LatencyLog:
         self._writer.output_legend()
         stream.flush()
 
-    def second(self, start: float, end: float, latencies: Mapping[int, int]) -> None:
+    def append_interval(self, start: float, end: float, latencies: Mapping[int, int]) -> None:
         """Append the successful requests of [start, end), given as counts by latency in µs."""
         stream = self._stream
         if stream is None:

@@ -16,18 +16,18 @@ from confman_tui.results.formatting import count, iso, milliseconds, one_line, r
 from confman_tui.results.store.families import folded_steps, step_value, steps_text
 from confman_tui.results.store.loader import OpenedRun, open_run
 from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.run_store import RunStore, StoredRun, is_under_way
+from confman_tui.results.store.run_store import RunStore, StoredRun, is_in_progress
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.series_table import series_table
 from confman_tui.results.verdict import State, label_of
-from confman_tui.results.watch_words import pace_words
+from confman_tui.results.watch_words import polling_text
 from confman_tui.settings import Settings
 from confman_tui.settings.options.demo import timing_text
 from confman_tui.settings.setting import PROGRAM
 
-FIGURES: dict[str, tuple[str, Callable[[Any], str]]] = {
+METRIC_COLUMNS: dict[str, tuple[str, Callable[[Any], str]]] = {
     "req/s": ("rps", rate),
     "p99 ms": ("p99_us", milliseconds),
     "failed": ("failed", count),
@@ -49,11 +49,11 @@ def list_runs(store: RunStore, settings: Settings) -> str:
         chosen = settings.scenario_names or settings.label is not None or settings.since is not None
         lines = [f"no runs in {store.output_dir} fit" if chosen else f"no runs are saved in {store.output_dir}"]
     else:
-        lines = _listed(runs)
+        lines = _list_lines(runs)
     return "\n".join([*lines, *(one_line(problem, 300) for problem in store.problems)])
 
 
-def _listed(runs: Sequence[Manifest]) -> list[str]:
+def _list_lines(runs: Sequence[Manifest]) -> list[str]:
     """Return a row per run, with a series and its steps folded into one row."""
     folded = folded_steps(runs)
     hidden = {step.id for steps in folded.values() for step in steps}
@@ -67,18 +67,18 @@ def _table_lines(
     runs: Sequence[Manifest], texts: tuple[str, ...], rows: Iterable[tuple[str, ...]], notes: Mapping[str, str]
 ) -> list[str]:
     """Format the rows without cutting IDs, which users copy. ``notes`` follow the verdict, by run ID."""
-    lines = Table("", (*texts, *FIGURES), list(rows), texts=len(texts)).lines(sys.maxsize)
+    lines = Table("", (*texts, *METRIC_COLUMNS), list(rows), texts=len(texts)).lines(sys.maxsize)
     verdicts = ("verdict", *(one_line(state_of(run), 60) + notes.get(run.id, "") for run in runs))
     return [f"{line}  {verdict}" for line, verdict in zip(lines, verdicts, strict=True)]
 
 
-def steps_listed(series: Manifest, steps: Sequence[Manifest]) -> str:
+def steps_list_text(series: Manifest, steps: Sequence[Manifest]) -> str:
     rows = ((one_line(one.id, 200), step_value(one, series), *_row(one)[3:]) for one in steps)
     return "\n".join(_table_lines(steps, ("trial" if series.objective else "step", "at"), rows, {}))
 
 
 def _row(run: Manifest) -> tuple[str, ...]:
-    figures = (written(getattr(run.figures, field)) for field, written in FIGURES.values())
+    figures = (written(getattr(run.figures, field)) for field, written in METRIC_COLUMNS.values())
     return one_line(run.id, 200), one_line(run.label, 20), one_line(run.cluster.name, 40), *figures
 
 
@@ -89,12 +89,12 @@ def state_of(run: Manifest) -> str:
         return figures.state
     if run.complete:
         return ": ".join(map(label_of, [figures.state, *figures.reasons[:1]])) or label_of(figures.verdict) or "-"
-    return "in progress" if is_under_way(run) else "aborted"
+    return "in progress" if is_in_progress(run) else "aborted"
 
 
-def shown(run: StoredRun) -> str:
+def run_details_text(run: StoredRun) -> str:
     table = _table(open_run(run))
-    return "\n".join([kept_table(run).text(), *(["", table] if table else [])])
+    return "\n".join([run_details_table(run).text(), *(["", table] if table else [])])
 
 
 def _table(run: OpenedRun) -> str:
@@ -105,7 +105,7 @@ def _table(run: OpenedRun) -> str:
     return "\n".join(map(wrapped, run.problems)) or (results_table([run.result]) if run.result else "")
 
 
-def shown_as_json(run: StoredRun) -> str:
+def run_details_json(run: StoredRun) -> str:
     document: dict[str, Any] = {"run": msgspec.to_builtins(run.manifest), "folder": str(run.folder)}
     try:
         result, series = run.result(), run.series()
@@ -117,7 +117,7 @@ def shown_as_json(run: StoredRun) -> str:
     return json.dumps(document, indent=2)
 
 
-def kept_table(run: StoredRun) -> Table:
+def run_details_table(run: StoredRun) -> Table:
     one = run.manifest
     load = f"{one.rate:g} requests/s" if one.rate is not None else f"{one.users} users" if one.users else ""
     machine, cluster = one.machine, one.cluster
@@ -145,7 +145,7 @@ def kept_table(run: StoredRun) -> Table:
         ("keys", f"{one.entries_before:,} at start" if one.entries_before is not None else ""),
         ("payload", one.payload_bytes and f"{one.payload_bytes:,} bytes {one.payload_kind or ''}"),
         ("workers", one.workers),
-        ("watch", one.watch and pace_words(one.watch.poll_s, one.watch.alert_s, one.watch.probe_s)),
+        ("watch", one.watch and polling_text(one.watch.poll_s, one.watch.alert_s, one.watch.probe_s)),
         ("reads to", one.reads or ""),
         ("writes to", one.writes or ""),
         ("cluster", ", ".join(filter(None, what))),

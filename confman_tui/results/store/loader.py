@@ -6,12 +6,12 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TypeVar, get_args
 
-from confman_tui.results.account import Account
+from confman_tui.results.account import RunTimeline
 from confman_tui.results.cluster_events import ClusterEvent
 from confman_tui.results.files.event_lines import EventLines, LineDecoder
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.timeline_rows import Timeline, read_timeline
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.store.run_folder import EVENTS
 from confman_tui.results.store.run_store import StoredRun
 
@@ -25,7 +25,7 @@ class OpenedRun:
     stored: StoredRun
     result: ScenarioResult | None = None
     drill: DrillEnded | None = None
-    series: Series | None = None
+    series: RunSeries | None = None
     problems: tuple[str, ...] = ()
     """What could not be read so far, one sentence each."""
 
@@ -50,15 +50,15 @@ class OpenedRun:
             self.problems += (f"The timeline file is incomplete: {shown}, and the rest is missing.",)
         return timeline
 
-    def account(self) -> Account:
+    def run_timeline(self) -> RunTimeline:
         """Read what happened to the cluster from the recorded events; empty if they can't be read."""
-        return self.read(self._read_events, Account())
+        return self.read(self._read_events, RunTimeline())
 
-    def _read_events(self) -> Account:
-        account, lines = Account(), EventLines(self.stored.path(EVENTS), LineDecoder(get_args(ClusterEvent)))
+    def _read_events(self) -> RunTimeline:
+        account, lines = RunTimeline(), EventLines(self.stored.path(EVENTS), LineDecoder(get_args(ClusterEvent)))
         for _, event in lines:
-            account.take(event)
-        if self.stored.manifest.complete and (lines.truncated or lines.damaged or lines.cut):
+            account.add_event(event)
+        if self.stored.manifest.complete and (lines.truncated or lines.damaged or lines.over_read_limit):
             self.problems += (f"{lines.path.name} is truncated or damaged: faults and elections may be missing.",)
         return account
 

@@ -8,7 +8,7 @@ from typing import Any, Literal
 
 import msgspec
 
-from confman_tui.results.files.formats import DAMAGE, from_json, read_json, to_json, write_json
+from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json, to_json, write_json
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.verdict import NO_ROUND, NO_SUCCESS
 
@@ -16,10 +16,10 @@ SCHEMA_VERSION = 3
 """Version of ``run.json``, to be raised by one with every addition."""
 FILE_NAME = "run.json"
 
-Kind = Literal["scenario", "step", "series", "drill", "sweep", "watch"]
+RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch"]
 
 
-class Watch(msgspec.Struct, frozen=True, kw_only=True):
+class MonitoringInfo(msgspec.Struct, frozen=True, kw_only=True):
     """The polling intervals of a run, and the load that monitoring added."""
 
     poll_s: float
@@ -47,7 +47,7 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
     python: str = ""
 
 
-class Cluster(msgspec.Struct, frozen=True, kw_only=True):
+class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
     """The measured cluster."""
 
     nodes: tuple[str, ...] = ()
@@ -79,7 +79,7 @@ class Cluster(msgspec.Struct, frozen=True, kw_only=True):
         return "demo" if self.demo else self.context or min(self.nodes, default="").partition("://")[2]
 
 
-class Figures(msgspec.Struct, frozen=True, kw_only=True):
+class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
     """The headline metrics of a run; None where the run has no such value."""
 
     requests: int | None = None
@@ -107,7 +107,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """The description of a saved run. Times are seconds since the epoch unless a name says otherwise."""
 
     id: str
-    kind: Kind
+    kind: RunKind
     started: float
     schema_version: int = SCHEMA_VERSION
     scenario: str = ""
@@ -148,11 +148,11 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """The fault schedule in the form of ``--faults``; empty if there was none."""
     objective: str = ""
     """What a capacity search demanded, in words; empty for any other run."""
-    watch: Watch | None = None
+    watch: MonitoringInfo | None = None
     versions: dict[str, str] = {}
     """Versions of the program and of packages that may affect the results."""
     machine: Machine = Machine()
-    cluster: Cluster = Cluster()
+    cluster: ClusterInfo = ClusterInfo()
     git_commit: str = ""
     """Commit of the folder in which the program was started; empty if that is not in a repository."""
     git_branch: str = ""
@@ -166,7 +166,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     writer_pid: int | None = None
     writer_started: float | None = None
     """The start time of the writing process, to detect a reused PID."""
-    figures: Figures = Figures()
+    figures: ManifestMetrics = ManifestMetrics()
 
     @property
     def origin(self) -> tuple[str, str, float, int | None]:
@@ -192,7 +192,7 @@ def read_manifest(folder: Path) -> Manifest:
         if not isinstance(document, dict):
             raise TypeError("no object")
         return manifest_from({**document, "id": folder.name})
-    except DAMAGE as error:
+    except INVALID_DOCUMENT_ERRORS as error:
         if isinstance(error, ResultsError):
             raise
         why = "is broken" if isinstance(error, json.JSONDecodeError) else "is not the file of a saved run"
@@ -200,14 +200,14 @@ def read_manifest(folder: Path) -> Manifest:
 
 
 def manifest_from(document: dict[str, Any]) -> Manifest:
-    """Parse a manifest; raises one of `DAMAGE` if it is invalid."""
+    """Parse a manifest; raises one of `INVALID_DOCUMENT_ERRORS` if it is invalid."""
     version = document.get("schema_version")
     if isinstance(version, int) and version > SCHEMA_VERSION:
-        document = _understood(document)
-    return corrected(from_json(document, Manifest))
+        document = _known_fields(document)
+    return fix_legacy_drill_reason(from_json(document, Manifest))
 
 
-def corrected(manifest: Manifest) -> Manifest:
+def fix_legacy_drill_reason(manifest: Manifest) -> Manifest:
     """Correct 0.2.0's reason for a drill without a checked round, which it saved as "no request succeeded"."""
     figures = manifest.figures
     if manifest.kind != "drill" or NO_SUCCESS not in figures.reasons:
@@ -217,7 +217,7 @@ def corrected(manifest: Manifest) -> Manifest:
     return msgspec.structs.replace(manifest, figures=figures)
 
 
-def _understood(document: dict[str, Any]) -> dict[str, Any]:
+def _known_fields(document: dict[str, Any]) -> dict[str, Any]:
     kept = {}
     for field in msgspec.structs.fields(Manifest):
         if field.name in document:

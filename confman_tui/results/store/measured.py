@@ -5,41 +5,41 @@ from __future__ import annotations
 from typing import Any
 
 from confman_tui.cluster.watch_mode import WatchUse
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series
-from confman_tui.results.store.manifest import Figures, Watch
-from confman_tui.results.verdict import Verdict, verdict_of, word_of
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.store.manifest import ManifestMetrics, MonitoringInfo
+from confman_tui.results.verdict import Verdict, short_reason, verdict_of
 
 
-def judged(ended: ScenarioResult | DrillEnded | Series) -> dict[str, Any]:
+def outcome_fields(ended: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
     """Return the fields of `ManifestMetrics` that hold the result's verdict."""
-    return fields_of(verdict_of(ended))
+    return verdict_fields(verdict_of(ended))
 
 
-def fields_of(verdict: Verdict) -> dict[str, Any]:
+def verdict_fields(verdict: Verdict) -> dict[str, Any]:
     return {
         "verdict": verdict.why or "ok",
         "state": str(verdict.state),
         "exit_code": verdict.exit_code,
-        "reasons": tuple(dict.fromkeys(map(word_of, verdict.reasons))),
+        "reasons": tuple(dict.fromkeys(map(short_reason, verdict.reasons))),
     }
 
 
-def measured(result: ScenarioResult) -> dict[str, Any]:
+def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
     outcome = result.outcome
     found: dict[str, Any] = {
         "ended": outcome.ended,
         "stopped_early": outcome.stopped_early,
         "duration_s": result.duration_s,
-        "figures": figures_of(result),
+        "figures": scenario_run_metrics(result),
     }
     if result.watch is not None:
-        found["watch"] = _watch(result.watch)
+        found["watch"] = _monitoring_info(result.watch)
     return found
 
 
-def _watch(use: WatchUse) -> Watch:
+def _monitoring_info(use: WatchUse) -> MonitoringInfo:
     pace = use.pace
-    return Watch(
+    return MonitoringInfo(
         poll_s=pace.poll_s,
         alert_s=pace.poll_alert_s,
         probe_s=pace.probe_s,
@@ -48,9 +48,9 @@ def _watch(use: WatchUse) -> Watch:
     )
 
 
-def figures_of(result: ScenarioResult) -> Figures:
+def scenario_run_metrics(result: ScenarioResult) -> ManifestMetrics:
     outcome, verification = result.outcome, result.verification
-    return Figures(
+    return ManifestMetrics(
         requests=outcome.requests,
         failed=outcome.failures,
         rps=outcome.rps,
@@ -59,18 +59,18 @@ def figures_of(result: ScenarioResult) -> Figures:
         elections=sum(not one.stalled for one in result.elections),
         longest_without_writes_s=max((one.seconds for one in result.outages), default=None),
         client_stall_s=outcome.client_stall_s,
-        lost=verification.lost if verification is not None and verification.judged else None,
-        **judged(result),
+        lost=verification.lost if verification is not None and verification.conclusive else None,
+        **outcome_fields(result),
     )
 
 
-def series_figures(series: Series) -> Figures:
+def series_run_metrics(series: RunSeries) -> ManifestMetrics:
     """Return totals over the steps. Only a capacity search has throughput and latency, those of the rate it found."""
     results = [result for point in series.points for result in point.results]
-    verified = [one.verification for one in results if one.verification is not None and one.verification.judged]
+    verified = [one.verification for one in results if one.verification is not None and one.verification.conclusive]
     found = series.capacity
     best = results[found.best_trial] if found is not None and found.best_trial is not None else None
-    return Figures(
+    return ManifestMetrics(
         rps=best.rate if best is not None else None,
         p99_us=best.outcome.p99_us if best is not None else None,
         requests=sum(one.outcome.requests for one in results),
@@ -79,5 +79,5 @@ def series_figures(series: Series) -> Figures:
         longest_without_writes_s=max((held.seconds for one in results for held in one.outages), default=None),
         client_stall_s=max((one.stall.seconds for one in results if one.stall), default=None),
         lost=sum(one.lost for one in verified) if verified else None,
-        **judged(series),
+        **outcome_fields(series),
     )

@@ -15,7 +15,7 @@ from confman_tui.results.store.manifest import Manifest, read_manifest, write_ma
 
 RUNS = "runs"
 EVENTS = "events.ndjson.gz"
-_MOST_ALIKE = 10_000
+_MAX_ID_SUFFIX = 10_000
 
 
 def id_for(started: float, scenario: str, tier: str = "") -> str:
@@ -64,9 +64,9 @@ class RunFolder:
 
 
 def _new_folder(parent: Path, wanted: str) -> Path:
-    for number in range(1, _MOST_ALIKE):
+    for number in range(1, _MAX_ID_SUFFIX):
         path = parent / (wanted if number == 1 else f"{wanted}-{number}")
         with contextlib.suppress(FileExistsError):
             path.mkdir()
             return path
-    raise FileExistsError(f"{wanted} and {_MOST_ALIKE:,} more are there already")
+    raise FileExistsError(f"{wanted} and {_MAX_ID_SUFFIX:,} more are there already")

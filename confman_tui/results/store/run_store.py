@@ -16,21 +16,21 @@ import msgspec
 from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.core.processes import started_at
 from confman_tui.results.files.drill_files import read_drill
-from confman_tui.results.files.formats import DAMAGE, read_json
+from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, read_json
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
-from confman_tui.results.files.series_files import ENDINGS, read_series
+from confman_tui.results.files.series_files import SERIES_SUFFIXES, read_series
 from confman_tui.results.files.summary import read_summary
 from confman_tui.results.formatting import one_line
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series
-from confman_tui.results.store.early_results import take_in
-from confman_tui.results.store.families import SERIES_KINDS, Families, distinct
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.store.early_results import migrate_early_results
+from confman_tui.results.store.families import SERIES_KINDS, Families, without_copies
 from confman_tui.results.store.manifest import FILE_NAME, Manifest, read_manifest, write_manifest
-from confman_tui.results.store.measured import judged
+from confman_tui.results.store.measured import outcome_fields
 from confman_tui.results.store.run_folder import RUNS
 from confman_tui.results.verdict import OVERLOAD_CODES, State
 
 LATEST = "latest"
-_CANDIDATES = 5
+_MAX_CANDIDATES_SHOWN = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +44,7 @@ class StoredRun:
     def id(self) -> str:
         return self.manifest.id
 
-    def beside(self, manifests: Iterable[Manifest]) -> tuple[StoredRun, ...]:
+    def siblings(self, manifests: Iterable[Manifest]) -> tuple[StoredRun, ...]:
         return tuple(StoredRun(one, self.folder.parent / one.id) for one in manifests)
 
     def path(self, kind: str) -> Path:
@@ -69,11 +69,11 @@ class StoredRun:
         path = self.path_or_none("drill.json") if self.manifest.kind == "drill" else None
         return None if path is None else read_drill(path)
 
-    def series(self) -> Series | None:
+    def series(self) -> RunSeries | None:
         """Read the series or sweep; None for other or incomplete runs."""
         if self.manifest.kind not in SERIES_KINDS:
             return None
-        for kind in (ending[1:] for ending in ENDINGS):
+        for kind in (ending[1:] for ending in SERIES_SUFFIXES):
             if (path := self.path_or_none(kind)) is not None:
                 return read_series(path)
         return None
@@ -85,7 +85,7 @@ class StoredRun:
             return None
         try:
             return read_json(path, kind)
-        except DAMAGE as error:
+        except INVALID_DOCUMENT_ERRORS as error:
             raise error if isinstance(error, ResultsError) else ResultsError(f"{path} is broken") from error
 
     def path_or_none(self, kind: str) -> Path | None:
@@ -95,7 +95,7 @@ class StoredRun:
             return None
 
 
-def read_judged(folder: Path) -> Manifest:
+def read_manifest_with_verdict(folder: Path) -> Manifest:
     """Read a manifest, correcting the verdicts of older releases. Raises ResultsError.
 
     Early versions saved no state; up to 0.3.0, over-limit trials and runs stopped in warm-up were saved as failed.
@@ -116,7 +116,7 @@ def read_judged(folder: Path) -> Manifest:
         return manifest
     if ended is None:
         return manifest
-    return msgspec.structs.replace(manifest, figures=msgspec.structs.replace(manifest.figures, **judged(ended)))
+    return msgspec.structs.replace(manifest, figures=msgspec.structs.replace(manifest.figures, **outcome_fields(ended)))
 
 
 def _is_trial(step: Manifest, folder: Path) -> bool:
@@ -154,15 +154,15 @@ class RunStore:
             and (since is None or one.started >= since)
             and (label is None or one.label == label)
         ]
-        return tuple(sorted(fitting, key=_age, reverse=True))
+        return tuple(sorted(fitting, key=_start_order, reverse=True))
 
     def _read_manifests(self) -> list[Manifest]:
         if not self.output_dir.is_dir():
             what = "is a file; it must be a folder" if self.output_dir.exists() else "is not there"
             raise ResultsError(f"--output-dir: {self.output_dir} {what}")
-        problems = list(take_in(self.output_dir))
+        problems = list(migrate_early_results(self.output_dir))
         manifests, damaged = _manifests_in(self.folder, problems)
-        originals = {one.origin: one.id for one in distinct(manifests)}
+        originals = {one.origin: one.id for one in without_copies(manifests)}
         copies = [one.id for one in manifests if originals[one.origin] != one.id]
         problems += [f"{id} is a copy of another run, and is not compared beside it" for id in copies]
         self.problems, self.damaged = (*problems, *damaged.values()), damaged
@@ -187,8 +187,8 @@ class RunStore:
             if len(found) == 1:
                 return self._stored(found[0])
             if found:
-                names = ", ".join(one.id for one in found[:_CANDIDATES])
-                more = f" and {len(found) - _CANDIDATES:,} more" if len(found) > _CANDIDATES else ""
+                names = ", ".join(one.id for one in found[:_MAX_CANDIDATES_SHOWN])
+                more = f" and {len(found) - _MAX_CANDIDATES_SHOWN:,} more" if len(found) > _MAX_CANDIDATES_SHOWN else ""
                 raise UsageError(f"'{one_line(text, 80)}' matches {len(found):,} runs: {names}{more}")
         raise UsageError(
             f"no run in {self.output_dir} has the id '{one_line(text, 80)}'; `confman-tui runs` lists them"
@@ -199,15 +199,19 @@ class RunStore:
 
     def labelled(self, label: str) -> tuple[StoredRun, ...]:
         """Return the runs with this label, newest first and without copies."""
-        return tuple(self._stored(one) for one in sorted(distinct(self.runs(label=label)), key=_age, reverse=True))
+        return tuple(
+            self._stored(one) for one in sorted(without_copies(self.runs(label=label)), key=_start_order, reverse=True)
+        )
 
-    def together(self, run: StoredRun) -> tuple[StoredRun, ...]:
+    def repeats(self, run: StoredRun) -> tuple[StoredRun, ...]:
         """Return the run and its repeats (``--repeat``), in order."""
-        return run.beside(families_in(run.folder.parent).together(run.manifest)) if run.manifest.group else (run,)
+        return run.siblings(families_in(run.folder.parent).repeats(run.manifest)) if run.manifest.group else (run,)
 
     def steps(self, run: StoredRun) -> tuple[StoredRun, ...]:
         return (
-            run.beside(families_in(run.folder.parent).steps(run.manifest)) if run.manifest.kind in SERIES_KINDS else ()
+            run.siblings(families_in(run.folder.parent).steps(run.manifest))
+            if run.manifest.kind in SERIES_KINDS
+            else ()
         )
 
     def label(self, id: str, text: str) -> None:
@@ -217,9 +221,9 @@ class RunStore:
 
     def remove(self, ids: Iterable[str]) -> tuple[str, ...]:
         """Delete the runs that `select_for_removal` gives, and return their IDs."""
-        return remove_runs(self.chosen(ids))
+        return remove_runs(self.select_for_removal(ids))
 
-    def chosen(self, ids: Iterable[str]) -> tuple[StoredRun, ...]:
+    def select_for_removal(self, ids: Iterable[str]) -> tuple[StoredRun, ...]:
         """Return the runs with their series steps. Raises UsageError for an unknown, ambiguous or running one."""
         found: dict[str, StoredRun] = {}
         runs = cache(self.runs)
@@ -229,22 +233,22 @@ class RunStore:
             if run.folder.parent.name != RUNS and run.folder.parent != Path(os.path.realpath(self.folder)):
                 raise UsageError(f"{run.folder} is not removed: only runs in a directory called {RUNS} are")
             for one in (run, *self.steps(run)):
-                if is_under_way(one.manifest):
+                if is_in_progress(one.manifest):
                     raise UsageError(f"{one.id} is in progress: stop it first")
                 found[os.path.realpath(one.folder)] = one
         return tuple(found.values())
 
-    def beyond(self, keep: int) -> tuple[Manifest, ...]:
+    def prunable(self, keep: int) -> tuple[Manifest, ...]:
         """Return all but the ``keep`` newest runs and those in progress. Steps go with their series and don't count."""
         runs = self.runs()
         known = {one.id for one in runs}
         alone = [one for one in runs if one.parent not in known]
         staying = {one.id for one in alone[:keep]}
-        return tuple(one for one in runs if not ({one.id, one.parent} & staying or is_under_way(one)))
+        return tuple(one for one in runs if not ({one.id, one.parent} & staying or is_in_progress(one)))
 
     def prune(self, keep: int) -> tuple[str, ...]:
         """Delete the `prunable` runs and return their IDs. Raises ResultsError at the first failure."""
-        return remove_runs([self._stored(one) for one in self.beyond(keep)])
+        return remove_runs([self._stored(one) for one in self.prunable(keep)])
 
 
 def _in_directory(text: str) -> StoredRun | None:
@@ -252,7 +256,7 @@ def _in_directory(text: str) -> StoredRun | None:
     # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
     if text and os.path.lexists(Path(text, FILE_NAME)):
         folder = Path(os.path.realpath(text))
-        return StoredRun(read_judged(folder), folder)
+        return StoredRun(read_manifest_with_verdict(folder), folder)
     if os.sep in text or text in (os.curdir, os.pardir):
         why = f"holds no {FILE_NAME}" if os.path.isdir(text) else "is not a directory"  # noqa: PTH112
         raise UsageError(f"'{one_line(text, 200)}' {why}; a run is an ID, {LATEST}, or a directory such as runs/ID")
@@ -275,7 +279,7 @@ def _manifests_in(parent: Path, problems: list[str]) -> tuple[list[Manifest], di
             problems.append(f"{folder} holds no {FILE_NAME}, so the run is left out")
         elif names != []:
             try:
-                manifests.append(read_judged(folder))
+                manifests.append(read_manifest_with_verdict(folder))
             except ResultsError as error:
                 if names is None or (folder / FILE_NAME).exists():
                     damaged[folder.name] = str(error)
@@ -302,7 +306,7 @@ def _file_names(folder: Path) -> list[str] | None:
         return None
 
 
-def _age(one: Manifest) -> tuple[float, str]:
+def _start_order(one: Manifest) -> tuple[float, str]:
     return one.started, one.id
 
 
@@ -322,7 +326,7 @@ def _remove(folder: Path) -> None:
         raise ResultsError(f"{folder} can't be removed: {os_error_text(error)}") from error
 
 
-def is_under_way(run: Manifest) -> bool:
+def is_in_progress(run: Manifest) -> bool:
     """Return whether the process that writes the run is still alive."""
     if run.complete or run.writer_pid is None:
         return False

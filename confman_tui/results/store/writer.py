@@ -14,8 +14,8 @@ from confman_tui.results.files.election_files import write_lost
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.series_files import save_series
 from confman_tui.results.files.summary import save_result
-from confman_tui.results.model import DrillEnded, ScenarioResult, Series
-from confman_tui.results.store.measured import judged, measured, series_figures
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.store.measured import manifest_fields_of, outcome_fields, series_run_metrics
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.settings import Settings
 
@@ -35,17 +35,19 @@ class ResultWriter:
     def save_scenario(self, result: ScenarioResult) -> None:
         """Save the result of one run, without its repeats. A drill is only complete with its rounds."""
         if folder := self._present_folder():
-            with self._reporting():
+            with self._reporting_errors():
                 files = tuple(map(str, sorted(folder.path.glob("[!.]*"))))
                 save_result(replace(result, files=files), self.settings, self.cluster(), folder.path)
-                folder.update(**measured(result), complete=folder.manifest.complete or folder.manifest.kind != "drill")
+                folder.update(
+                    **manifest_fields_of(result), complete=folder.manifest.complete or folder.manifest.kind != "drill"
+                )
 
     def publish_scenario(self, result: ScenarioResult, step: str = "") -> ScenarioResult:
         """Publish a result with its repeats, and return it with the files' names.
 
         For a series ``step`` (a file stem), only lost writes are published, so that an ordinary run's files stay.
         """
-        with self._reporting():
+        with self._reporting_errors():
             if not step:
                 return save_result(result, self.settings, self.cluster())
             if lost := write_lost(self.settings.output_dir, result.tier, step, result.verification):
@@ -55,20 +57,22 @@ class ResultWriter:
     def drill(self, ended: DrillEnded) -> None:
         """Save and publish the rounds and verdict of a drill."""
         if folder := self._present_folder():
-            with self._reporting():
+            with self._reporting_errors():
                 save_drill(ended, folder.path, self.settings.tier, self.cluster())
-                folder.update(complete=True, figures=msgspec.structs.replace(folder.manifest.figures, **judged(ended)))
-        with self._reporting():
+                folder.update(
+                    complete=True, figures=msgspec.structs.replace(folder.manifest.figures, **outcome_fields(ended))
+                )
+        with self._reporting_errors():
             save_drill(ended, self.settings.output_dir, self.settings.tier, self.cluster())
 
-    def series(self, series: Series, **manifest: Any) -> Series:
+    def series(self, series: RunSeries, **manifest: Any) -> RunSeries:
         """Save and publish a series, and return it with the files' names. ``manifest``: further fields to change."""
         if folder := self._present_folder():
-            with self._reporting():
+            with self._reporting_errors():
                 save_series(replace(series, files=()), self.settings, self.cluster(), folder.path)
-                figures = series_figures(series)
+                figures = series_run_metrics(series)
                 folder.update(complete=True, stopped_early=series.stopped_early, figures=figures, **manifest)
-        with self._reporting():
+        with self._reporting_errors():
             return save_series(series, self.settings, self.cluster())
         return series
 
@@ -78,7 +82,7 @@ class ResultWriter:
         return None if folder is None or (folder.manifest.complete and folder.removed) else folder
 
     @contextmanager
-    def _reporting(self) -> Iterator[None]:
+    def _reporting_errors(self) -> Iterator[None]:
         try:
             yield
         except ResultsError as error:

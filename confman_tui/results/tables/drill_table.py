@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from confman_tui.cluster.downtime.usual_gap import LEAST_WINDOW_S
+from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S
 from confman_tui.core.errors import EXIT_THRESHOLD
-from confman_tui.results.account import Name, stuck_words
+from confman_tui.results.account import NodeNamer, stalled_writes_text
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import (
     NOTHING,
@@ -23,19 +23,21 @@ from confman_tui.results.statistics.drill_rounds import (
     SINCE_FAULT,
     distributions,
     downtimes,
-    figures_of,
+    round_metrics,
     spread_rows,
 )
-from confman_tui.results.tables.election_words import STEP_NAMES, term_words
+from confman_tui.results.tables.election_words import STEP_NAMES, term_text
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table, Tone
-from confman_tui.results.tables.return_words import unserved_words
+from confman_tui.results.tables.return_words import unserved_text
 from confman_tui.results.thresholds.words import threshold_line
 from confman_tui.results.verdict import bare_text, verdict_of
 from confman_tui.settings.fault_kinds import ENDS_PROCESS
 
-_STEPS = tuple(STEP_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s"))
-_COSTS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
+_STEP_TITLES = tuple(
+    STEP_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s")
+)
+_CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
 _STEPS_NOTE = (
     "seconds after the fault: leader loss detected, new leader elected, all nodes agreed on it, first write ok, "
     "throughput back at 90 %"
@@ -48,7 +50,7 @@ _RECOVERY_NOTES = (
 
 def drill_table(ended: DrillEnded) -> str:
     """Return the rounds, recoveries and checks as text of at most 100 columns."""
-    tables = [table.text() for table in (rounds_table(ended.rounds), returns_table(ended.rounds)) if table]
+    tables = [table.text() for table in (rounds_table(ended.rounds), recovery_table(ended.rounds)) if table]
     lines = finding_lines([ended])
     summaries = {finding.summary for finding in findings_of(ended)}
     for reason in verdict_of(ended).reasons:
@@ -57,18 +59,18 @@ def drill_table(ended: DrillEnded) -> str:
     # It goes without saying for a node that we shut down.
     ended_by_us = {one.fault.node for one in ended.rounds if one.fault and one.fault.kind in ENDS_PROCESS}
     others = [one for one in ended.availability if one.node not in ended_by_us]
-    lines += [f"{short_node(one.node)} {words}" for one in others if (words := unserved_words(one))]
+    lines += [f"{short_node(one.node)} {words}" for one in others if (words := unserved_text(one))]
     if ended.thresholds:
         lines += ["thresholds:", *(f"  {threshold_line(threshold)}" for threshold in ended.thresholds)]
     return "\n\n".join([*(tables or ["no round was run"]), "\n".join(map(wrapped, lines))]).rstrip()
 
 
-def rounds_table(rounds: Sequence[DrillRound], name: Name = short_node) -> Table:
+def rounds_table(rounds: Sequence[DrillRound], name: NodeNamer = short_node) -> Table:
     """Tabulate the rounds in seconds, with their spread or, for a rolling restart, their total."""
     table = (_rolling_table if any(one.rolling for one in rounds) else _election_table)(rounds, name)
     notes = [*(note for one in rounds for note in _notes(one, name)), *table.notes]
-    if errors := [figures_of(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
-        precision = f"± {max(errors):.2f} s; " * any(downtimes(rounds)) + f"gaps under {LEAST_WINDOW_S:g} s count as 0"
+    if errors := [round_metrics(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
+        precision = f"± {max(errors):.2f} s; " * any(downtimes(rounds)) + f"gaps under {MIN_WINDOW_S:g} s count as 0"
         notes.append(f"downtime: seconds in which the cluster accepted no write ({precision})")
     if any(one.client_stall_s is not None for one in rounds):
         notes.append("stall: longest time in seconds that one user went without a successful request")
@@ -77,8 +79,8 @@ def rounds_table(rounds: Sequence[DrillRound], name: Name = short_node) -> Table
     return replace(table, notes=notes, tones=tones)
 
 
-def _election_table(rounds: Sequence[DrillRound], name: Name) -> Table:
-    measures = (*SINCE_FAULT, *_COSTS.values())
+def _election_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
+    measures = (*SINCE_FAULT, *_CLIENT_IMPACT_COLUMNS.values())
     rows = [
         (
             _number(one),
@@ -93,12 +95,14 @@ def _election_table(rounds: Sequence[DrillRound], name: Name) -> Table:
         spread = distributions(rounds)
         for key in spread_rows(checked):
             rows.append((key, "", "", *(hundredths(spread[measure][key]) for measure in measures), ""))
-    heading = ("round", "fault", "node", *_STEPS, *_COSTS, "term")
+    heading = ("round", "fault", "node", *_STEP_TITLES, *_CLIENT_IMPACT_COLUMNS, "term")
     spare = ("agreed", "term", "detected", "90 % rate", "write ok", "elected")
-    return Table("Rounds", heading, rows, [_STEPS_NOTE] * any(one.election for one in rounds), 3, spare=spare)
+    return Table(
+        "Rounds", heading, rows, [_STEPS_NOTE] * any(one.election for one in rounds), 3, optional_columns=spare
+    )
 
 
-def _rolling_table(rounds: Sequence[DrillRound], name: Name) -> Table:
+def _rolling_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
     rows = []
     for one in rounds:
         learner = one.return_s is not None and one.votes_s is None
@@ -108,13 +112,25 @@ def _rolling_table(rounds: Sequence[DrillRound], name: Name) -> Table:
             change = "transfer" if election.transfer else "election"
             change += f", term {_terms(one)}" * (election.term_after is not None)
         rows.append(
-            (_number(one), _node(one, name), role, change, *_cells(one, _COSTS.values()), hundredths(one.votes_s))
+            (
+                _number(one),
+                _node(one, name),
+                role,
+                change,
+                *_cells(one, _CLIENT_IMPACT_COLUMNS.values()),
+                hundredths(one.votes_s),
+            )
         )
     if gaps := downtimes(rounds):
-        rows.append(("total", "", "", "", hundredths(rounded(sum(gaps))), *[""] * len(_COSTS)))
+        rows.append(("total", "", "", "", hundredths(rounded(sum(gaps))), *[""] * len(_CLIENT_IMPACT_COLUMNS)))
     note = "rejoined: seconds from the restart until the member had caught up and was a voter"
     return Table(
-        "Rounds", ("round", "member", "role", "leader change", *_COSTS, "rejoined"), rows, [note], 4, spare=("role",)
+        "Rounds",
+        ("round", "member", "role", "leader change", *_CLIENT_IMPACT_COLUMNS, "rejoined"),
+        rows,
+        [note],
+        4,
+        optional_columns=("role",),
     )
 
 
@@ -122,21 +138,21 @@ def _number(round_: DrillRound) -> str:
     return f"{round_.number}{' ?' * (not round_.judged)}"
 
 
-def _node(round_: DrillRound, name: Name) -> str:
+def _node(round_: DrillRound, name: NodeNamer) -> str:
     return one_line(name(round_.fault.node), 21) if round_.fault else NOTHING
 
 
 def _cells(round_: DrillRound, measures: Iterable[str]) -> list[str]:
-    figures = figures_of(round_)
+    figures = round_metrics(round_)
     return [hundredths(figures[measure]) for measure in measures]
 
 
 def _terms(round_: DrillRound) -> str:
     election = round_.election
-    return term_words(election, "→") if election else NOTHING
+    return term_text(election, "→") if election else NOTHING
 
 
-def _notes(round_: DrillRound, name: Name) -> Iterator[str]:
+def _notes(round_: DrillRound, name: NodeNamer) -> Iterator[str]:
     head, election = f"round {round_.number}", round_.election
     if not round_.judged:
         yield f"{head} inconclusive: {round_.reason}"
@@ -145,12 +161,12 @@ def _notes(round_: DrillRound, name: Name) -> Iterator[str]:
     if election is not None and election.transfer and not round_.rolling:
         yield f"{head}: the leader handed over (leadership transfer), so no election timeout had to pass"
     if election is not None and election.stuck_writes:
-        yield f"{head}: {stuck_words(election, name)}"
+        yield f"{head}: {stalled_writes_text(election, name)}"
     if round_.back is not None and round_.back.election_s is not None:
         yield f"{head}: the leader was lost again {round_.back.election_s:.2f} s after the node was brought back"
 
 
-def returns_table(rounds: Sequence[DrillRound], name: Name = short_node) -> Table:
+def recovery_table(rounds: Sequence[DrillRound], name: NodeNamer = short_node) -> Table:
     rows = []
     for one in rounds:
         if one.back is not None or one.return_s is not None:
@@ -163,4 +179,6 @@ def returns_table(rounds: Sequence[DrillRound], name: Name = short_node) -> Tabl
                 (str(one.number), _node(one, name), *steps, dip, count(back.writes_failed) if back else NOTHING)
             )
     heading = ("round", "recovery of", "responded", "followed", "caught up", "dip", "failed")
-    return Table("Recovery", heading, rows, _RECOVERY_NOTES * bool(rows), 2, spare=("responded", "failed", "followed"))
+    return Table(
+        "Recovery", heading, rows, _RECOVERY_NOTES * bool(rows), 2, optional_columns=("responded", "failed", "followed")
+    )

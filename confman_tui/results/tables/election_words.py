@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from math import inf
 
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.results.account import Happening, Name, account_of, cause_words
-from confman_tui.results.election_causes import cause_count_words
+from confman_tui.results.account import Incident, NodeNamer, election_cause_text, incidents_of
+from confman_tui.results.election_causes import cause_counts_text
 from confman_tui.results.formatting import (
     NOTHING,
     clock_time,
@@ -31,7 +31,7 @@ STEPS = tuple((field, name) for field, name in STEP_NAMES.items() if field not i
 """(field, name) of the steps that an election's bar shows."""
 
 
-def term_words(election: Election, to: str = " to ") -> str:
+def term_text(election: Election, to: str = " to ") -> str:
     """Return ``6 to 7``, or only ``7`` if the leader stayed."""
     if election.term_after is None:
         return NOTHING
@@ -50,7 +50,7 @@ def step_ends(election: Election) -> dict[int, float]:
     return {place: end if STEPS[place] is STEPS[-1] else min(end, first) for place, end in seen}
 
 
-def short_cause(election: Election, name: Name = short_node) -> str:
+def short_cause(election: Election, name: NodeNamer = short_node) -> str:
     """Return a label such as ``kill :6100``, ``:6100 gone`` or ``spurious, :6100``."""
     if election.fault is not None:
         return f"{election.fault.kind} {name(election.fault.node)}"
@@ -64,23 +64,23 @@ def election_lines(results: Sequence[ScenarioResult], *, if_none: bool = True) -
     held = [one for result in results for one in result.elections if not one.stalled]
     # Results of stock Locust (recognized by their unknown entries) have no elections.
     watched = any(result.entries_before >= 0 for result in results)
-    lines = [f"elections: {cause_count_words(held) or len(held) or 'none'}"] * watched
+    lines = [f"elections: {cause_counts_text(held) or len(held) or 'none'}"] * watched
     for result in results:
         began = result.repeats[0].started if result.repeats else result.outcome.started
-        lines += [f"  {result.name}, {one.at - began:.2f} s: {one.text}" for one in account_of(result)]
+        lines += [f"  {result.name}, {one.at - began:.2f} s: {one.text}" for one in incidents_of(result)]
     return lines if if_none or held or len(lines) > watched else []
 
 
-def happened_table(happened: Sequence[Happening], began: float) -> Table:
+def incidents_table(happened: Sequence[Incident], began: float) -> Table:
     return Table.of_pairs("What happened", *((f"{one.at - began:.2f} s", one.text) for one in happened))
 
 
-def elections_table(elections: Sequence[Election], name: Name = short_node) -> Table:
+def elections_table(elections: Sequence[Election], name: NodeNamer = short_node) -> Table:
     fields = {words: field for field, words in STEP_NAMES.items() if field != "detected_s"}
     rows = [
         (
             *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one, name)),
-            *(name(one.new_leader) + " again" * one.stalled, term_words(one, " → ")),
+            *(name(one.new_leader) + " again" * one.stalled, term_text(one, " → ")),
             *(hundredths(getattr(one, field)) for field in fields.values()),
             NOTHING if (gap := one.without_writes_s) is None else f"{gap:.2f} ± {one.write_uncertainty_s:.2f}",
             hundredths(one.client_stall_s),
@@ -94,7 +94,7 @@ def elections_table(elections: Sequence[Election], name: Name = short_node) -> T
     if any(election.writes_from_poll for election in elections):
         notes.append("Without writes in flight, write downtime counts from the last healthy poll.")
     notes += [
-        f"{row[0]}, {cause_words(one)}"
+        f"{row[0]}, {election_cause_text(one)}"
         for row, one in zip(rows, elections, strict=True)
         if one.evidence and not one.fault
     ]

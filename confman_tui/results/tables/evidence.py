@@ -3,19 +3,19 @@
 from __future__ import annotations
 
 from confman_tui.history.finding import Bar, Evidence, Finding
-from confman_tui.results.account import Name
+from confman_tui.results.account import NodeNamer
 from confman_tui.results.formatting import one_line, short_node
 from confman_tui.results.tables.model import Table
 
-_LEAST_AXIS = 12
+_MIN_AXIS_WIDTH = 12
 
 
-def lane_name(bar: Bar, name: Name = short_node) -> str:
+def lane_name(bar: Bar, name: NodeNamer = short_node) -> str:
     """Return the client or node that a bar belongs to, with URLs shortened."""
     return one_line(name(bar.lane) if bar.lane.startswith(("http://", "https://")) else bar.lane, 24)
 
 
-def axis_lines(evidence: Evidence, width: int, name: Name = short_node) -> list[tuple[str, bool]]:
+def axis_lines(evidence: Evidence, width: int, name: NodeNamer = short_node) -> list[tuple[str, bool]]:
     """Return (line, is violation) for each bar, followed by the time axis."""
     bars = evidence.bars
     if not bars:
@@ -25,7 +25,7 @@ def axis_lines(evidence: Evidence, width: int, name: Name = short_node) -> list[
         f"{'✗' if bar.violation else ' '} {lane_name(bar, name):<{lane}}  {one_line(bar.label, 40)}" for bar in bars
     ]
     left = min(max(map(len, heads)), width * 3 // 5)
-    cells, (first, last) = max(_LEAST_AXIS, width - left - 2), evidence.span
+    cells, (first, last) = max(_MIN_AXIS_WIDTH, width - left - 2), evidence.span
     lines = []
     for head, bar in zip(heads, bars, strict=True):
         start, end = (round((at - first) / ((last - first) or 1) * (cells - 1)) for at in (bar.start, bar.end))

@@ -4,11 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from confman_tui.cluster.health.model import SIGNS, ClusterHealth, Health, MemberHealth, Problem, Role, Severity
+from confman_tui.cluster.health.model import (
+    HEALTH_SIGNALS,
+    ClusterHealth,
+    Health,
+    MemberHealth,
+    Problem,
+    Role,
+    Severity,
+)
 from confman_tui.cluster.health.record import HealthRecord
-from confman_tui.results.formatting import NOTHING, clock_time, sensible, short_node, short_seconds
+from confman_tui.results.formatting import NOTHING, clock_time, short_node, short_seconds, three_digits
 from confman_tui.results.tables.model import Table, Tone
-from confman_tui.settings.values import size_words
+from confman_tui.settings.values import format_size
 
 HEALTH_TONES: dict[Health, Tone] = {Health.HEALTHY: "good", Health.DEGRADED: "warn", Health.UNAVAILABLE: "bad"}
 SEVERITY_TONES: dict[Severity, Tone] = {
@@ -44,12 +52,12 @@ def tolerance_text(health: ClusterHealth) -> str:
 def database_text(member: MemberHealth) -> str:
     if member.db_bytes is None:
         return ""
-    quota = f" / {size_words(member.quota_bytes)} ({member.quota_share:.0%})" if member.quota_bytes else ""
-    return size_words(member.db_bytes) + quota
+    quota = f" / {format_size(member.quota_bytes)} ({member.quota_share:.0%})" if member.quota_bytes else ""
+    return format_size(member.db_bytes) + quota
 
 
-def _checks_text(member: MemberHealth) -> str:
-    failed = [sign for sign in SIGNS if getattr(member.evidence, sign) is False]
+def _health_checks_text(member: MemberHealth) -> str:
+    failed = [sign for sign in HEALTH_SIGNALS if getattr(member.evidence, sign) is False]
     return (
         f"failed: {', '.join(failed)}"
         if failed
@@ -58,14 +66,14 @@ def _checks_text(member: MemberHealth) -> str:
 
 
 def _ms(value: float | None) -> str:
-    return "" if value is None else f"{sensible(value)} ms"
+    return "" if value is None else f"{three_digits(value)} ms"
 
 
 _TEXT_COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
     "member": lambda member: member.name,
     "endpoint": lambda member: short_node(member.endpoint),
     "role": lambda member: member.role.replace("_", " "),
-    "checks": _checks_text,
+    "checks": _health_checks_text,
     "version": lambda member: member.version,
 }
 _COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
@@ -89,7 +97,7 @@ def members_table(health: ClusterHealth, title: str = "") -> Table:
         [[cell or NOTHING for cell in row] for row in zip(*shown.values(), strict=True)],
         texts=len(shown.keys() & _TEXT_COLUMNS.keys()),
         tones=[_tone(member, health) for member in health.members],
-        spare=("version", "endpoint", "latency", "term", "fsync p99"),
+        optional_columns=("version", "endpoint", "latency", "term", "fsync p99"),
     )
 
 

@@ -29,7 +29,7 @@ class Table:
     """The number of left-aligned text columns; the remaining columns are numbers."""
     tones: Sequence[Tone] = ()
     """One colour tone per row, if they differ; a word or glyph in the row must convey the same."""
-    spare: Sequence[str] = ()
+    optional_columns: Sequence[str] = ()
     """Titles of the columns that are dropped, in this order, if the table is too wide."""
 
     def __post_init__(self) -> None:
@@ -47,10 +47,10 @@ class Table:
         tones: list[Tone] = [pair[2] if len(pair) == 3 else "plain" for pair in known]
         return cls(title, (), [(pair[0], str(pair[1])) for pair in known], notes, 2, tones)
 
-    def first(self, most: int) -> Table:
+    def first(self, limit: int) -> Table:
         """Return a copy with at most ``limit`` rows and notes."""
-        cut = f"The first {most} of {len(self.rows):,} rows." * (len(self.rows) > most)
-        return replace(self, rows=self.rows[:most], notes=(cut, *self.notes[:most]))
+        cut = f"The first {limit} of {len(self.rows):,} rows." * (len(self.rows) > limit)
+        return replace(self, rows=self.rows[:limit], notes=(cut, *self.notes[:limit]))
 
     def lines(self, width: int = WIDTH) -> list[str]:
         """Return aligned heading and rows. If too wide, optional columns are dropped, then the first column is cut."""
@@ -60,7 +60,7 @@ class Table:
         def over() -> int:
             return sum(widths.values()) + 2 * (len(widths) - 1) - width
 
-        for title in self.spare:
+        for title in self.optional_columns:
             if over() > 0 and title in self.heading:
                 del widths[self.heading.index(title)]
         if self.heading and over() > 0:

@@ -25,7 +25,9 @@ def operations_table(result: ScenarioResult) -> Table:
         )
         for kind, part in (outcome.named or outcome.operations).items()
     ]
-    return Table("Operations", _HEADING, rows, (result.workload,), spare=("p95 ms", "max ms", "requests", "p50 ms"))
+    return Table(
+        "Operations", _HEADING, rows, (result.workload,), optional_columns=("p95 ms", "max ms", "requests", "p50 ms")
+    )
 
 
 def live_operations_table(sample: SecondSample | None) -> Table:
@@ -39,4 +41,4 @@ def live_operations_table(sample: SecondSample | None) -> Table:
         for kind, part in parts
     ]
     heading = ("operation", "failed", "req/s", "p50 ms", "p99 ms")
-    return Table("Operations, last second", heading, rows, spare=("p50 ms",))
+    return Table("Operations, last second", heading, rows, optional_columns=("p50 ms",))

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.results.formatting import one_line, rate, sensible
+from confman_tui.results.formatting import one_line, rate, three_digits
 from confman_tui.results.model import ScenarioResult
 from confman_tui.settings.scenarios import Scenario, by_name, names
 
@@ -43,13 +43,13 @@ def _ratio_lines(results: Sequence[ScenarioResult]) -> list[str]:
     if not pairs:
         return []
     read, write = max(pairs, key=lambda pair: _rate(pair[0], "read"))
-    ratio = sensible(_rate(read, "read") / _rate(write, "write"))
+    ratio = three_digits(_rate(read, "read") / _rate(write, "write"))
     which = f"{one_line(read.name, 40)} to {one_line(write.name, 40)}"
     return [f"reads to writes, {_users(read)} each, without think time: {ratio} ({which})"]
 
 
 def _scenario(result: ScenarioResult) -> Scenario | None:
-    return by_name(result.of_scenario) if result.of_scenario in names() else None
+    return by_name(result.catalogue_name) if result.catalogue_name in names() else None
 
 
 def _users(result: ScenarioResult) -> str:

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.formatting import milliseconds, rate
-from confman_tui.results.headline_metric import HeadlineMetric, Topic
-from confman_tui.results.model import Series
-from confman_tui.results.statistics.repeats import typical
+from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
+from confman_tui.results.model import RunSeries
+from confman_tui.results.statistics.repeats import median_of
 from confman_tui.results.tables.model import Table
 from confman_tui.results.thresholds.objective import fell_behind
 
 _OUTCOMES = {TrialOutcome.SUSTAINED: "✔ sustained", TrialOutcome.GENERATOR: "▲ generator limit"}
 
 
-def trials_table(series: Series, found: Capacity) -> Table:
+def trials_table(series: RunSeries, found: Capacity) -> Table:
     rows = []
     for number, (point, trial) in enumerate(zip(series.points, found.trials, strict=False), start=1):
         outcome = point.results[0].outcome
@@ -21,10 +21,10 @@ def trials_table(series: Series, found: Capacity) -> Table:
         latencies = map(milliseconds, (outcome.p50_us, outcome.p99_us, outcome.max_us))
         rows.append((str(number), said, f"{trial.rate:,}", rate(outcome.rps), *latencies, f"{outcome.failures:,}"))
     heading = ("#", "result", "offered", "req/s", "p50 ms", "p99 ms", "max ms", "failed")
-    return Table("Trials", heading, rows, texts=2, spare=("max ms", "p50 ms", "req/s"))
+    return Table("Trials", heading, rows, texts=2, optional_columns=("max ms", "p50 ms", "req/s"))
 
 
-def rates_metric(series: Series) -> HeadlineMetric:
+def rates_metric(series: RunSeries) -> HeadlineMetric:
     """Describe the highest rate at which every request was served in time, and what the next rate achieved."""
     steps = [(point.value, point.results[0]) for point in series.points if not point.results[0].outcome.stopped_early]
     idle_s = min((result.outcome.p50_us or 0 for _, result in steps), default=0) / 1e6
@@ -32,11 +32,11 @@ def rates_metric(series: Series) -> HeadlineMetric:
     for offered, result in steps:
         if result.outcome.failures or fell_behind(result, series.step_s, idle_s):
             failed = f", {result.outcome.failures:,} failed" * bool(result.outcome.failures)
-            clauses = [*kept_up, f"{offered:,}/s achieved {rate(typical(result, 'rps'))} req/s{failed}"]
-            return HeadlineMetric(Topic.THROUGHPUT, "; ".join(clauses), clauses[0])
-        kept_up = [f"keeps up with {offered:,} req/s at p99 {milliseconds(typical(result, 'p99_us'))} ms"]
+            clauses = [*kept_up, f"{offered:,}/s achieved {rate(median_of(result, 'rps'))} req/s{failed}"]
+            return HeadlineMetric(HeadlineTopic.THROUGHPUT, "; ".join(clauses), clauses[0])
+        kept_up = [f"keeps up with {offered:,} req/s at p99 {milliseconds(median_of(result, 'p99_us'))} ms"]
     return (
-        HeadlineMetric(Topic.THROUGHPUT, kept_up[0])
+        HeadlineMetric(HeadlineTopic.THROUGHPUT, kept_up[0])
         if kept_up
-        else HeadlineMetric(Topic.OTHER, "no step was completed")
+        else HeadlineMetric(HeadlineTopic.OTHER, "no step was completed")
     )

@@ -16,21 +16,21 @@ from confman_tui.results.tables.peaks import peak_lines
 from confman_tui.results.tables.return_words import unserved_lines
 from confman_tui.results.tables.run_tables import spread_table
 from confman_tui.results.tables.sentences import (
-    away_note,
-    bound_line,
     comparison_line,
+    first_seconds_line,
+    generator_bound_line,
+    monitoring_load_line,
     nodes_notes,
-    opening_line,
     payload_note,
     rate_note,
     read_back_note,
     redirect_notes,
-    store_lines,
+    system_caveat_lines,
     timeout_note,
+    unfollowed_redirects_note,
     unsent_note,
     unverified_note,
     users_note,
-    watch_line,
 )
 from confman_tui.results.thresholds.words import threshold_lines
 
@@ -50,8 +50,8 @@ def results_table(results: Sequence[ScenarioResult], *, verbose: bool = True) ->
             *election_lines(of_tier, if_none=verbose),
             *unserved_lines(of_tier),
             *_warnings(of_tier),
-            *_bound_lines(of_tier, each=verbose or len(of_tier) == 1),
-            *store_lines(of_tier, verbose=verbose),
+            *_generator_bound_lines(of_tier, each=verbose or len(of_tier) == 1),
+            *system_caveat_lines(of_tier, verbose=verbose),
             *(_method_notes(of_tier) if verbose else ()),
         ]
         title = [f"tier {one_line(tier, 20)}"] * verbose
@@ -95,16 +95,22 @@ def _warnings(results: Sequence[ScenarioResult]) -> list[str]:
     return [
         f"▲ {one_line(result.name, 40)}: {text}"
         for result in results
-        for text in (result.note, unverified_note(result), timeout_note(result), away_note(result), unsent_note(result))
+        for text in (
+            result.note,
+            unverified_note(result),
+            timeout_note(result),
+            unfollowed_redirects_note(result),
+            unsent_note(result),
+        )
         if text
     ]
 
 
-def _bound_lines(results: Sequence[ScenarioResult], *, each: bool) -> list[str]:
+def _generator_bound_lines(results: Sequence[ScenarioResult], *, each: bool) -> list[str]:
     """List the generator-bound scenarios, ``each`` with its reason or all in one line."""
     bound = [(result.name, result.generator_bound) for result in results if result.generator_bound]
     if each or not bound:
-        return [f"▲ {bound_line(name, limit)}" for name, limit in bound]
+        return [f"▲ {generator_bound_line(name, limit)}" for name, limit in bound]
     advice = max((limit for _, limit in bound), key=lambda limit: limit.seconds).advice
     names = ", ".join(name for name, _ in bound)
     return [f"▲ {names}: generator-bound, not the cluster's limit" + f"; try {advice}" * bool(advice)]
@@ -116,7 +122,7 @@ def _method_notes(results: Sequence[ScenarioResult]) -> list[str]:
         words = [users_note(result), payload_note(result), read_back_note(result), rate_note(result)]
         words += [*nodes_notes(result), *redirect_notes(result)]
         notes += [f"{one_line(result.name, 40)}: {word}" for word in words if word]
-        notes += filter(None, (opening_line(result), comparison_line(result), watch_line(result)))
+        notes += filter(None, (first_seconds_line(result), comparison_line(result), monitoring_load_line(result)))
     return notes
 
 

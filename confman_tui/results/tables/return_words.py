@@ -9,7 +9,7 @@ from confman_tui.results.formatting import short_node
 from confman_tui.results.model import ScenarioResult
 
 
-def unserved_words(one: NodeAvailability) -> str:
+def unserved_text(one: NodeAvailability) -> str:
     """Return a text such as ``served no reads for 5.2 s while others did``; empty if the node always served."""
     if not round(one.unserved_s or 0.0, 1):
         return ""
@@ -22,5 +22,5 @@ def unserved_lines(results: Sequence[ScenarioResult]) -> list[str]:
         f"{result.name}: {short_node(one.node)} {words}"
         for result in results
         for one in result.availability
-        if (words := unserved_words(one))
+        if (words := unserved_text(one))
     ]

@@ -9,33 +9,33 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.failure_rows import failure_rows
 from confman_tui.load.generator_use import GeneratorUse
 from confman_tui.load.run_model import Cause
-from confman_tui.results.account import Name
+from confman_tui.results.account import NodeNamer
 from confman_tui.results.formatting import (
     NOTHING,
-    asked,
     count,
+    format_target_rate,
     milliseconds,
     per_cent,
     rate,
     seconds,
-    sensible,
     short_node,
+    three_digits,
 )
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.statistics.repeats import runs_of, spreads
 from confman_tui.results.tables.model import NO_TABLE, Pair, Table, Tone
-from confman_tui.results.tables.return_words import unserved_words
-from confman_tui.results.tables.sentences import MEASURE_WORDS, READS_WORDS, users_note
-from confman_tui.results.thresholds.words import GLYPHS, state_words
+from confman_tui.results.tables.return_words import unserved_text
+from confman_tui.results.tables.sentences import MEASURE_LABELS, READS_LABELS, users_note
+from confman_tui.results.thresholds.words import GLYPHS, threshold_state_text
 from confman_tui.settings.scenarios import Routing
-from confman_tui.settings.values import size_words
+from confman_tui.settings.values import format_size
 
 _PERCENTILES = (
     *(("p50", 50.0, "p50_us"), ("p90", 90.0, "p90_us"), ("p95", 95.0, "p95_us"), ("p99", 99.0, "p99_us")),
     *(("p99.9", 99.9, "p999_us"), ("p99.99", 99.99, "p9999_us"), ("max", 100.0, "max_us")),
 )
-_GAUGE_WORDS = {
+_GAUGE_LABELS = {
     "engine_cpu": "cpu load thread, %",
     "engine_wait": "waiting for CPU, %",
     "program_cpu": "cpu whole program, %",
@@ -46,32 +46,35 @@ _GAUGE_WORDS = {
     "in_flight": "in flight",
     "oldest_in_flight_s": "longest in flight, s",
 }
-_SHARES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
-_MOST_TEXTS = 20
+_PERCENT_GAUGES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
+_MAX_DETAIL_LINES = 20
 
 
-def figure(measure: str, value: float | None) -> str:
+def format_measure(measure: str, value: float | None) -> str:
     return rate(value) if measure == "rps" else milliseconds(value)
 
 
 def run_table(result: ScenarioResult) -> Table:
-    outcome, last = result.outcome, "".join(f", {asked(one.rate)} at the end" for one in result.rate_changes[-1:])
+    outcome, last = (
+        result.outcome,
+        "".join(f", {format_target_rate(one.rate)} at the end" for one in result.rate_changes[-1:]),
+    )
     redirects = f"{milliseconds(outcome.redirect_p50_us)} ms median, max {milliseconds(outcome.redirect_max_us)}"
     return Table.of_pairs(
         "Run",
         ("scenario", users_note(result)),
         ("users", result.users),
         ("seconds", f"{result.duration_s:.1f}"),
-        ("reads from", result.reads and READS_WORDS[result.reads]),
+        ("reads from", result.reads and READS_LABELS[result.reads]),
         ("routing", result.routing is not Routing.HEALTHY and str(result.routing)),
         ("keys at start", count(result.entries_before) if result.entries_before >= 0 else "not known"),
-        ("payload", size_words(result.payload_bytes) if result.payload_bytes else "not known"),
+        ("payload", format_size(result.payload_bytes) if result.payload_bytes else "not known"),
         ("requests", count(outcome.requests)),
         ("reads, writes ok", f"{outcome.reads_ok:,}, {outcome.writes_ok:,}"),
         ("throughput", f"{rate(outcome.rps)} req/s"),
         ("redirected", not outcome.named and count(outcome.redirected)),
         ("redirects took", outcome.redirect_p50_us and redirects),
-        ("rate", result.rate and asked(result.rate) + last),
+        ("rate", result.rate and format_target_rate(result.rate) + last),
         ("never sent", result.rate and count(outcome.not_started), "warn" if outcome.not_started else "plain"),
         ("max send delay", result.rate and f"{outcome.schedule_lag_s * 1000:.1f} ms"),
         ("request timeout", not outcome.named and f"{result.request_timeout_s:g} s"),
@@ -85,7 +88,7 @@ def latency_table(result: ScenarioResult) -> Table:
         return NO_TABLE
     columns = {"all": [getattr(outcome, field) for _, _, field in _PERCENTILES]}
     for name, text in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
-        if outcome.reads_ok and outcome.writes_ok and (held := Latencies.read(text).slots):
+        if outcome.reads_ok and outcome.writes_ok and (held := Latencies.read(text).buckets):
             columns[name] = list(nearest_ranks(held, [percent for _, percent, _ in _PERCENTILES]))
     notes = []
     if outcome.uncorrected is not None:
@@ -98,12 +101,16 @@ def latency_table(result: ScenarioResult) -> Table:
     return Table("Latency in ms", ("", *columns), rows, notes)
 
 
-def opening_table(result: ScenarioResult) -> Table:
+def first_seconds_table(result: ScenarioResult) -> Table:
     first = result.outcome.opening
     if first is None:
         return NO_TABLE
     rows = [
-        (MEASURE_WORDS[name], figure(name, getattr(first, name)), figure(name, getattr(first, f"rest_{name}")))
+        (
+            MEASURE_LABELS[name],
+            format_measure(name, getattr(first, name)),
+            format_measure(name, getattr(first, f"rest_{name}")),
+        )
         for name in ("rps", "p50_us", "p99_us")
     ]
     title = "Warm-up, left out" if first.left_out else "At first"
@@ -114,21 +121,29 @@ def repeats_table(result: ScenarioResult) -> Table:
     rows = [
         (f"run {run.number}{' (stopped)' * run.stopped_early}", *cells, count(run.failures))
         for run in runs_of(result)
-        for cells in [[figure(name, getattr(run, name)) for name in MEASURE_WORDS]]
+        for cells in [[format_measure(name, getattr(run, name)) for name in MEASURE_LABELS]]
     ]
-    heading = ("", *MEASURE_WORDS.values(), "failed")
-    return Table("Repeated runs", heading, rows, spare=("p95 ms", "max ms", "p50 ms")) if len(rows) > 1 else NO_TABLE
+    heading = ("", *MEASURE_LABELS.values(), "failed")
+    return (
+        Table("Repeated runs", heading, rows, optional_columns=("p95 ms", "max ms", "p50 ms"))
+        if len(rows) > 1
+        else NO_TABLE
+    )
 
 
 def spread_table(result: ScenarioResult) -> Table:
     rows, runs = [], 0
     for name, one in spreads(result).items():
-        cells = [figure(name, value) for value in (one.median, one.min, one.max, one.mad, one.mean)]
-        within = NOTHING if one.ci95_low is None else f"{figure(name, one.ci95_low)} … {figure(name, one.ci95_high)}"
-        rows.append((f"  {MEASURE_WORDS[name]}", *cells, within, half_width(result, name)))
+        cells = [format_measure(name, value) for value in (one.median, one.min, one.max, one.mad, one.mean)]
+        within = (
+            NOTHING
+            if one.ci95_low is None
+            else f"{format_measure(name, one.ci95_low)} … {format_measure(name, one.ci95_high)}"
+        )
+        rows.append((f"  {MEASURE_LABELS[name]}", *cells, within, half_width(result, name)))
         runs = runs or one.runs
     heading = (f"{result.name}, {runs} runs", "median", "min", "max", "mad", "mean", "95 % confidence", "±")
-    return Table("Spread", heading, rows, spare=("mad", "mean", "±", "min", "max"))
+    return Table("Spread", heading, rows, optional_columns=("mad", "mean", "±", "min", "max"))
 
 
 def half_width(result: ScenarioResult, measure: str) -> str:
@@ -142,25 +157,25 @@ def failures_table(failed: Mapping[Cause, int], texts: Mapping[str, int], reques
     rows = [(cause, count(many), per_cent(many, requests)) for cause, many in found.items()]
     notes = [f"{texts[text]:,} × {text}" for text in sorted(texts, key=lambda one: -texts[one]) if text not in found]
     heading = ("cause", "requests", "of all")
-    return Table("Failures by cause", heading, rows, notes[:_MOST_TEXTS], tones=["bad"] * len(rows))
+    return Table("Failures by cause", heading, rows, notes[:_MAX_DETAIL_LINES], tones=["bad"] * len(rows))
 
 
-def nodes_table(result: ScenarioResult, name: Name = short_node) -> Table:
+def nodes_table(result: ScenarioResult, name: NodeNamer = short_node) -> Table:
     outcome, lasted = result.outcome, max(result.outcome.ended - result.outcome.started, 1e-9)
     if not outcome.by_node:
-        return shares_table(outcome.per_node, name)
+        return node_shares_table(outcome.per_node, name)
     rows = [
         (name(one.node), *map(count, (one.reads, one.writes, one.failed)), rate(one.ok / lasted), *latencies)
         for one in outcome.by_node
         for latencies in [map(milliseconds, (one.p50_us, one.p99_us))]
     ]
-    notes = [f"{name(one.node)} {words}" for one in result.availability if (words := unserved_words(one))]
+    notes = [f"{name(one.node)} {words}" for one in result.availability if (words := unserved_text(one))]
     notes += ["A request that was redirected counts for the node that it was sent to first."] * bool(outcome.redirected)
     heading = ("node", "reads", "writes", "failed", "req/s", "p50 ms", "p99 ms")
-    return Table("Requests per node", heading, rows, notes, spare=("p50 ms", "req/s"))
+    return Table("Requests per node", heading, rows, notes, optional_columns=("p50 ms", "req/s"))
 
 
-def shares_table(per_node: Mapping[str, int], name: Name) -> Table:
+def node_shares_table(per_node: Mapping[str, int], name: NodeNamer) -> Table:
     sent = sum(per_node.values())
     rows = [(name(node), count(many), per_cent(many, sent)) for node, many in sorted(per_node.items())]
     return Table("Requests per node", ("node", "requests", "of all"), rows)
@@ -169,23 +184,29 @@ def shares_table(per_node: Mapping[str, int], name: Name) -> Table:
 def thresholds_table(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Table:
     """Tabulate (series step label, threshold) pairs, failed thresholds first."""
     ordered = sorted(thresholds, key=lambda pair: not pair[1].failed)
-    rows = [(f"{GLYPHS[one.state]} {one.expression} {step}".rstrip(), state_words(one)) for step, one in ordered]
+    rows = [
+        (f"{GLYPHS[one.state]} {one.expression} {step}".rstrip(), threshold_state_text(one)) for step, one in ordered
+    ]
     tones: dict[ThresholdState, Tone] = {ThresholdState.HELD: "good", ThresholdState.OPEN: "plain"}
     return Table("Thresholds", (), rows, texts=2, tones=[tones.get(one.state, "bad") for _, one in ordered])
 
 
-def verification_table(v: Verification | None, name: Name = short_node) -> Table:
+def verification_table(v: Verification | None, name: NodeNamer = short_node) -> Table:
     if v is None:
         return NO_TABLE
     broken: list[Pair] = [
         (str(one.breach), "; ".join([one.key, *(f"{name(node)}: {what}" for node, what in one.holds.items())]), "bad")
-        for one in v.broken[:_MOST_TEXTS]
+        for one in v.broken[:_MAX_DETAIL_LINES]
     ]
     more = len(v.broken) - len(broken)
     return Table.of_pairs(
         "Writes, read back",
-        ("inconclusive", not v.judged and (v.note or "nothing was read back"), "warn" if v.missed else "plain"),
-        ("lost", (v.judged or v.failed) and count(v.lost), "bad" if v.lost else "good"),
+        (
+            "inconclusive",
+            not v.conclusive and (v.note or "nothing was read back"),
+            "warn" if v.inconclusive else "plain",
+        ),
+        ("lost", (v.conclusive or v.failed) and count(v.lost), "bad" if v.lost else "good"),
         ("diverged", v.diverged and f"{v.diverged:,} (permanently different on one node)", "bad"),
         ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{f'; {v.late:,} late' * bool(v.late)})", "bad"),
         ("stale", v.stale and f"{v.stale:,} (different for less than 5 s)", "warn"),
@@ -198,18 +219,22 @@ def verification_table(v: Verification | None, name: Name = short_node) -> Table
         ("not read back", v.unread, "warn"),
         ("checked without", ", ".join(f"{name(one.node)} ({one.why})" for one in v.without), "warn"),
         *broken,
-        notes=(v.note * v.judged, f"{more:,} more such writes are in the run's _lost.csv." * (more > 0)),
+        notes=(v.note * v.conclusive, f"{more:,} more such writes are in the run's _lost.csv." * (more > 0)),
     )
 
 
-def generator_table(use: GeneratorUse | None, name: Name = short_node, title: str = "Generator and nodes") -> Table:
+def generator_table(
+    use: GeneratorUse | None, name: NodeNamer = short_node, title: str = "Generator and nodes"
+) -> Table:
     if use is None:
         return NO_TABLE
-    found = {words: (use.gauges[key], key in _SHARES) for key, words in _GAUGE_WORDS.items() if key in use.gauges}
+    found = {
+        words: (use.gauges[key], key in _PERCENT_GAUGES) for key, words in _GAUGE_LABELS.items() if key in use.gauges
+    }
     found |= {f"cpu {worker[:40]}, %": (used, True) for worker, used in sorted(use.worker_cpu.items())}
     found |= {f"cpu {name(node)}, %": (used, True) for node, used in sorted(use.node_cpu.items())}
     rows = [
-        (words, *(f"{value * 100:.0f}" if is_share else sensible(value) for value in (used.mean, used.max)))
+        (words, *(f"{value * 100:.0f}" if is_share else three_digits(value) for value in (used.mean, used.max)))
         for words, (used, is_share) in found.items()
     ]
     return Table(title, ("", "mean", "max"), rows)

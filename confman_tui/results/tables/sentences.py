@@ -6,33 +6,33 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_remark
-from confman_tui.load.run_model import CAUSE_WORDS, Cause, NodeOutcome
+from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
 from confman_tui.load.saturation import GeneratorBound
-from confman_tui.results.formatting import milliseconds, per_cent, rate, seconds, sensible, short_node
+from confman_tui.results.formatting import milliseconds, per_cent, rate, seconds, short_node, three_digits
 from confman_tui.results.model import Change, ScenarioResult
-from confman_tui.results.statistics.opening import opening_matters
-from confman_tui.settings.payload_kinds import KIND_WORDS, PayloadKind
+from confman_tui.results.statistics.opening import first_seconds_differ
+from confman_tui.settings.payload_kinds import KIND_TEXT, PayloadKind
 from confman_tui.settings.scenarios import Reads
 
-READS_WORDS = {
+READS_LABELS = {
     Reads.ALL: "all nodes",
     Reads.ENTRY: "the --host endpoint",
     Reads.LEADER: "the leader",
     Reads.FOLLOWERS: "the followers",
 }
-MEASURE_WORDS = {
+MEASURE_LABELS = {
     "rps": "req/s",
     "p50_us": "p50 ms",
     "p95_us": "p95 ms",
     "p99_us": "p99 ms",
     "max_us": "max ms",
 }
-_WORTH_A_NOTE = 0.01
+_MIN_MONITORING_SHARE = 0.01
 """The load that monitoring adds is mentioned above this share of the requests."""
 
 
-def reads_words(reads: Reads | None) -> str:
-    return "" if reads is None or reads is Reads.ALL else f"reads from {READS_WORDS[reads]}"
+def read_routing_text(reads: Reads | None) -> str:
+    return "" if reads is None or reads is Reads.ALL else f"reads from {READS_LABELS[reads]}"
 
 
 def nodes_notes(result: ScenarioResult) -> list[str]:
@@ -42,11 +42,11 @@ def nodes_notes(result: ScenarioResult) -> list[str]:
     read = [node for node in result.outcome.by_node if node.reads]
     if not read:
         return []
-    words = reads_words(result.reads)
-    return [f"{words}: {_shares(read)}" if words else f"reads from {_shares(read)}"]
+    words = read_routing_text(result.reads)
+    return [f"{words}: {_read_shares_text(read)}" if words else f"reads from {_read_shares_text(read)}"]
 
 
-def _shares(read: Sequence[NodeOutcome]) -> str:
+def _read_shares_text(read: Sequence[NodeOutcome]) -> str:
     if len(read) == 1:
         return short_node(read[0].node)
     whole = sum(node.reads for node in read)
@@ -60,7 +60,7 @@ def rate_note(result: ScenarioResult) -> str:
     asked, changes = f"{result.rate:g} requests/s target", result.rate_changes
     if changes:
         times = "once" if len(changes) == 1 else f"{len(changes)} times"
-        asked += f", changed {times}, to {sensible(changes[-1].rate)} at the end"
+        asked += f", changed {times}, to {three_digits(changes[-1].rate)} at the end"
     return f"{asked}; max send delay: {milliseconds(round(result.outcome.schedule_lag_s * 1e6))} ms"
 
 
@@ -82,7 +82,7 @@ def users_note(result: ScenarioResult) -> str:
 
 def payload_note(result: ScenarioResult) -> str:
     kind = result.payload_kind
-    return KIND_WORDS[kind] if result.outcome.writes_ok and kind not in (None, PayloadKind.RANDOM) else ""
+    return KIND_TEXT[kind] if result.outcome.writes_ok and kind not in (None, PayloadKind.RANDOM) else ""
 
 
 def timeout_note(result: ScenarioResult) -> str:
@@ -95,11 +95,11 @@ def timeout_note(result: ScenarioResult) -> str:
     return f"{some} timed out after {result.request_timeout_s:g} s (--request-timeout)"
 
 
-def away_note(result: ScenarioResult) -> str:
+def unfollowed_redirects_note(result: ScenarioResult) -> str:
     count = result.outcome.failures_by_cause.get(Cause.REDIRECTED_AWAY, 0)
     if not count:
         return ""
-    words = f"{CAUSE_WORDS[Cause.REDIRECTED_AWAY]}: "
+    words = f"{CAUSE_TEXT[Cause.REDIRECTED_AWAY]}: "
     targets = {text.removeprefix(words): n for text, n in result.outcome.error_texts.items() if text.startswith(words)}
     some = "1 request" if count == 1 else f"{count:,} requests"
     most = f", most by {max(targets, key=lambda one: targets[one])}" if targets else ""
@@ -117,32 +117,32 @@ def redirect_notes(result: ScenarioResult) -> list[str]:
     return [f"served after a redirect: {some}; redirects added {cost}"]
 
 
-def bound_line(name: str, bound: GeneratorBound) -> str:
+def generator_bound_line(name: str, bound: GeneratorBound) -> str:
     line = f"{name}: generator-bound for {bound.seconds} s, not the cluster's limit: {bound.reason}"
     return f"{line}; try {bound.advice}" if bound.advice else line
 
 
-def opening_line(result: ScenarioResult) -> str:
+def first_seconds_line(result: ScenarioResult) -> str:
     """Describe the first seconds if they were a warm-up or differ much from the steady state."""
     first = result.outcome.opening
     if first is None:
         return ""
-    at_first = _figures(first.rps, first.p50_us, first.p99_us)
-    then = _figures(first.rest_rps, first.rest_p50_us, first.rest_p99_us)
+    at_first = _rate_and_latency_text(first.rps, first.p50_us, first.p99_us)
+    then = _rate_and_latency_text(first.rest_rps, first.rest_p50_us, first.rest_p99_us)
     if first.left_out:
         return f"{result.name}: warm-up of {first.seconds:.1f} s left out: {at_first}; then {then}"
-    if not opening_matters(result):
+    if not first_seconds_differ(result):
         return ""
     advice = f"--warmup {max(1, round(first.seconds))} leaves them out"
     return f"{result.name}: first {first.seconds:.1f} s: {at_first}; then {then}; {advice}"
 
 
-def _figures(rps: float, p50_us: int | None, p99_us: int | None) -> str:
+def _rate_and_latency_text(rps: float, p50_us: int | None, p99_us: int | None) -> str:
     return f"{rate(rps)} req/s, p50 {milliseconds(p50_us)}, p99 {milliseconds(p99_us)} ms"
 
 
-def change_words(change: Change) -> str:
-    name = MEASURE_WORDS[change.measure].removesuffix(" ms")
+def change_text(change: Change) -> str:
+    name = MEASURE_LABELS[change.measure].removesuffix(" ms")
     more, less = ("more", "less") if change.measure == "rps" else ("longer", "shorter")
     size = f"{abs(change.change) * 100:.1f} % {more if change.change >= 0 else less}"
     if change.noise is None:
@@ -157,20 +157,20 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
     if comparison is None:
         return ""
     if short:
-        changes = [change_words(change) for change in comparison.changes if change.noise is not None]
+        changes = [change_text(change) for change in comparison.changes if change.noise is not None]
         return f"against the saved run: {changes[0]}" if changes else ""
     when = datetime.fromtimestamp(comparison.kept_at).strftime("%Y-%m-%d %H:%M")
     runs = f"{comparison.runs_before} run{'s' if comparison.runs_before != 1 else ''}"
     line = f"{result.name} against the saved run of {when} ({runs}, {comparison.entries_before:,} keys at start): "
-    line += "; ".join(change_words(change) for change in comparison.changes)
+    line += "; ".join(change_text(change) for change in comparison.changes)
     if all(change.noise is None for change in comparison.changes):
         line += "; one run each can't distinguish such a difference from noise: --repeat 5 can"
     return line
 
 
-def watch_line(result: ScenarioResult) -> str:
+def monitoring_load_line(result: ScenarioResult) -> str:
     use = result.watch
-    if use is None or use.polls + use.probe_writes + use.scrapes <= _WORTH_A_NOTE * result.outcome.requests:
+    if use is None or use.polls + use.probe_writes + use.scrapes <= _MIN_MONITORING_SHARE * result.outcome.requests:
         return ""
     line = f"{result.name}: monitoring added {use.polls:,} health polls, {use.probe_writes:,} probe writes"
     line += f" and {use.scrapes:,} metric scrapes"
@@ -183,7 +183,7 @@ def protocol_remarks(results: Sequence[ScenarioResult]) -> list[str]:
     return list(dict.fromkeys(text for one in results for text in one.remarks if text in named))
 
 
-def store_lines(results: Sequence[ScenarioResult], *, verbose: bool = True) -> list[str]:
+def system_caveat_lines(results: Sequence[ScenarioResult], *, verbose: bool = True) -> list[str]:
     """Return the system's caveats; ``verbose`` adds the protocol and whether the demo cluster fsyncs."""
     lines = list(dict.fromkeys(text for result in results for text in result.remarks))
     if not verbose:

@@ -5,42 +5,42 @@ from __future__ import annotations
 from itertools import pairwise
 
 from confman_tui.results.formatting import milliseconds, rate, wrapped
-from confman_tui.results.headline_metric import HeadlineMetric, Topic
-from confman_tui.results.model import Series, SeriesKind
-from confman_tui.results.statistics.curve import LEAST_POINTS, Line
+from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
+from confman_tui.results.model import RunSeries, SeriesKind
+from confman_tui.results.statistics.curve import MIN_KNEE_POINTS, LinearFit
 from confman_tui.results.statistics.noise import difference
-from confman_tui.results.statistics.repeats import runs_of, typical, values_of
-from confman_tui.results.statistics.series_shape import knee_of, slope_of, typical_rps, whole_points
+from confman_tui.results.statistics.repeats import median_of, runs_of, values_of
+from confman_tui.results.statistics.series_shape import knee_of, median_rps, slope_of, usable_points
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.rate_table import rates_metric, trials_table
 from confman_tui.results.tables.run_tables import half_width
-from confman_tui.results.tables.sentences import store_lines
+from confman_tui.results.tables.sentences import system_caveat_lines
 from confman_tui.results.thresholds.words import threshold_line
 from confman_tui.results.verdict import STOPPED_EARLY
-from confman_tui.settings.values import size_words
+from confman_tui.settings.values import format_size
 
-_BAR = 14
+_BAR_WIDTH = 14
 _EIGHTHS = " ▏▎▍▌▋▊▉█"
 
 
-def value_words(kind: SeriesKind, value: int) -> str:
+def step_value_text(kind: SeriesKind, value: int) -> str:
     if kind is SeriesKind.PAYLOAD:
-        return size_words(value)
+        return format_size(value)
     if kind in (SeriesKind.RATE, SeriesKind.CAPACITY):
         return f"{value:,}/s"
     one, many = ("user", "users") if kind is SeriesKind.USERS else ("key", "keys")
     return f"{value:,} {one if value == 1 else many}"
 
 
-def verdict_of(series: Series) -> list[str]:
+def series_metric_texts(series: RunSeries) -> list[str]:
     return [metric.text for metric in series_metrics(series)]
 
 
-def series_metrics(series: Series) -> list[HeadlineMetric]:
+def series_metrics(series: RunSeries) -> list[HeadlineMetric]:
     """Return the result of the series: its capacity, its knee, or the slope of each scenario."""
     if series.capacity is not None:
-        return [HeadlineMetric(Topic.CAPACITY, series.capacity.sentence, series.capacity.short_sentence)]
+        return [HeadlineMetric(HeadlineTopic.CAPACITY, series.capacity.sentence, series.capacity.short_sentence)]
     if series.kind is SeriesKind.RATE:
         return [rates_metric(series)]
     if series.kind is SeriesKind.ENTRIES:
@@ -48,82 +48,84 @@ def series_metrics(series: Series) -> list[HeadlineMetric]:
     return [_knee_metric(series)]
 
 
-def _knee_metric(series: Series) -> HeadlineMetric:
-    points, knee = whole_points(series), knee_of(series)
-    if len(points) < LEAST_POINTS:
+def _knee_metric(series: RunSeries) -> HeadlineMetric:
+    points, knee = usable_points(series), knee_of(series)
+    if len(points) < MIN_KNEE_POINTS:
         whole = f"{len(points) or 'no'} whole step{'s' * (len(points) != 1)}"
         bound = sum(any(one.generator_bound is not None for one in point.results) for point in series.points)
         whole += f", since the generator was the limit of {bound}" if bound else ""
-        return HeadlineMetric(Topic.OTHER, f"no knee: {whole}, and a bend shows with {LEAST_POINTS} or more")
+        return HeadlineMetric(HeadlineTopic.OTHER, f"no knee: {whole}, and a bend shows with {MIN_KNEE_POINTS} or more")
     if knee is None:
         if series.kind is SeriesKind.USERS:
-            return HeadlineMetric(Topic.OTHER, "no knee: throughput keeps growing with users")
-        rates = [typical_rps(point) for point in points]
+            return HeadlineMetric(HeadlineTopic.OTHER, "no knee: throughput keeps growing with users")
+        rates = [median_rps(point) for point in points]
         share = f"{rates[-1] / max(rates) * 100:.0f} % of the best throughput"
-        return HeadlineMetric(Topic.OTHER, f"no knee: {value_words(series.kind, points[-1].value)} gets {share}")
-    rps, p99 = (typical(knee.results[0], measure) for measure in ("rps", "p99_us"))
-    line = f"knee at {value_words(series.kind, knee.value)}: {rate(rps)} req/s, p99 {milliseconds(p99)} ms"
-    beyond = [(typical_rps(point), point) for point in points if point.value > knee.value]
+        return HeadlineMetric(
+            HeadlineTopic.OTHER, f"no knee: {step_value_text(series.kind, points[-1].value)} gets {share}"
+        )
+    rps, p99 = (median_of(knee.results[0], measure) for measure in ("rps", "p99_us"))
+    line = f"knee at {step_value_text(series.kind, knee.value)}: {rate(rps)} req/s, p99 {milliseconds(p99)} ms"
+    beyond = [(median_rps(point), point) for point in points if point.value > knee.value]
     detail = ""
     if beyond and rps:
         best, at = max(beyond, key=lambda pair: pair[0])
         if series.kind is SeriesKind.PAYLOAD:
             detail = f"; beyond it throughput falls to {rate(min(rate for rate, _ in beyond))} req/s"
         elif best > 1.005 * rps:
-            detail = f"; {value_words(series.kind, at.value)} bring {(best / rps - 1) * 100:.0f} % more"
+            detail = f"; {step_value_text(series.kind, at.value)} bring {(best / rps - 1) * 100:.0f} % more"
         else:
             detail = "; more users add no throughput"
-    return HeadlineMetric.with_detail(Topic.THROUGHPUT, line, detail)
+    return HeadlineMetric.with_detail(HeadlineTopic.THROUGHPUT, line, detail)
 
 
-def stop_words(series: Series) -> str:
+def stopped_early_text(series: RunSeries) -> str:
     done = len(series.points)
     cut = any(result.outcome.stopped_early for result in series.points[-1].results) if done else False
     return f"stopped early, {'in' if cut else 'after'} step {done} of {len(series.wanted)}"
 
 
-def _slope_metric(series: Series, scenario: str) -> HeadlineMetric | None:
+def _slope_metric(series: RunSeries, scenario: str) -> HeadlineMetric | None:
     slopes = []
     unknown = ""
     for measure in ("p50_us", "p99_us"):
         line = slope_of(series, scenario, measure)
         if line is not None:
-            slopes.append(f"{measure.removesuffix('_us')} {slope_words(line)}")
-            unknown = " (of 2 steps: noise not known)" if line.within is None else ""
+            slopes.append(f"{measure.removesuffix('_us')} {slope_text(line)}")
+            unknown = " (of 2 steps: noise not known)" if line.slope_margin is None else ""
     text = f"{scenario}, ms per 1,000 keys: {', '.join(slopes)}"
-    return HeadlineMetric.with_detail(Topic.P99, text, unknown) if slopes else None
+    return HeadlineMetric.with_detail(HeadlineTopic.P99, text, unknown) if slopes else None
 
 
-def slope_words(line: Line) -> str:
-    if line.within is None:
+def slope_text(line: LinearFit) -> str:
+    if line.slope_margin is None:
         return f"{line.slope:+.3f}"
-    noise = " (within the noise)" if abs(line.slope) <= line.within else ""
-    return f"{line.slope:+.3f} ± {line.within:.3f}{noise}"
+    noise = " (within the noise)" if abs(line.slope) <= line.slope_margin else ""
+    return f"{line.slope:+.3f} ± {line.slope_margin:.3f}{noise}"
 
 
-def noise_lines(series: Series) -> list[str]:
+def noise_lines(series: RunSeries) -> list[str]:
     """Name consecutive repeated steps whose throughput (in a sweep, median latency) differs only by noise."""
     lines = []
     measure, name = ("p50_us", "p50") if series.kind is SeriesKind.ENTRIES else ("rps", "req/s")
-    for before, after in pairwise(whole_points(series)):
+    for before, after in pairwise(usable_points(series)):
         for one, other in zip(before.results, after.results, strict=True):
             apart = difference(values_of(one, measure), values_of(other, measure))
             if apart is not None and apart.within_noise and apart.noise is not None:
                 lines.append(
-                    f"{one.name}, {value_words(series.kind, before.value)} to {value_words(series.kind, after.value)}: "
+                    f"{one.name}, {step_value_text(series.kind, before.value)} to {step_value_text(series.kind, after.value)}: "
                     f"{name} {apart.change * 100:+.1f} %, within the noise (± {apart.noise * 100:.1f} %)"
                 )
     return lines
 
 
-def text_bar(share: float, width: int = _BAR) -> str:
+def text_bar(share: float, width: int = _BAR_WIDTH) -> str:
     """Draw a bar of block characters, to an eighth of a cell, padded to ``width``."""
     eighths = round(max(0.0, min(1.0, share)) * width * 8)
     full, rest = divmod(eighths, 8)
     return ("█" * full + (_EIGHTHS[rest] if rest else "")).ljust(width)
 
 
-def series_table(series: Series, *, verbose: bool = True) -> str:
+def series_table(series: RunSeries, *, verbose: bool = True) -> str:
     """Return the steps, their analysis and the checks as text of at most 100 columns."""
     blocks = [f"{series.title} · {series.step_s:g} s each · tier {series.tier}"]
     for name in series.scenarios:
@@ -132,26 +134,26 @@ def series_table(series: Series, *, verbose: bool = True) -> str:
         blocks.append(steps_table(series, name).text() or "nothing was measured")
     results = [result for point in series.points for result in point.results]
     if series.capacity is not None:
-        last = (*finding_lines(results), *series.capacity.unmet, *verdict_of(series))
+        last = (*finding_lines(results), *series.capacity.unmet, *series_metric_texts(series))
         return "\n".join([*blocks, *map(wrapped, last)])
-    lines = [*verdict_of(series), *noise_lines(series), *finding_lines(results)]
+    lines = [*series_metric_texts(series), *noise_lines(series), *finding_lines(results)]
     for point in series.points:
         for result in point.results:
             # "stopped early" is shown in the row and below
             if note := "; ".join(part for part in result.note.split("; ") if part and part != STOPPED_EARLY):
-                lines.append(f"{result.name}, {value_words(series.kind, point.value)}: {note}")
+                lines.append(f"{result.name}, {step_value_text(series.kind, point.value)}: {note}")
     lines += _threshold_lines(series)
     if series.kind is SeriesKind.ENTRIES and verbose:
         lines.append("slopes: least squares over the sizes, ± their 95 % confidence; writers have think time")
-    lines += store_lines(results, verbose=verbose)
+    lines += system_caveat_lines(results, verbose=verbose)
     if series.stopped_early:
-        lines.append(stop_words(series))
+        lines.append(stopped_early_text(series))
     return "\n".join([*blocks, *(wrapped(line) for line in lines)])
 
 
-def _threshold_lines(series: Series) -> list[str]:
+def _threshold_lines(series: RunSeries) -> list[str]:
     lines = [
-        f"  {result.name}, {value_words(series.kind, point.value)}: {threshold_line(threshold)}"
+        f"  {result.name}, {step_value_text(series.kind, point.value)}: {threshold_line(threshold)}"
         for point in series.points
         for result in point.results
         for threshold in result.thresholds
@@ -159,32 +161,32 @@ def _threshold_lines(series: Series) -> list[str]:
     return ["thresholds:", *lines] if lines else []
 
 
-def steps_table(series: Series, name: str) -> Table:
+def steps_table(series: RunSeries, name: str) -> Table:
     if series.capacity is not None:
         return trials_table(series, series.capacity)
     of_entries = series.kind is SeriesKind.ENTRIES
     drawn = "p50_us" if of_entries else "rps"
     pairs = [(point, result) for point in series.points for result in point.results if result.name == name]
     repeated = any(result.repeats for _, result in pairs)
-    head = [str(series.kind), "req/s", *(["± 95 %"] if repeated else []), "p50".ljust(_BAR) if of_entries else ""]
+    head = [str(series.kind), "req/s", *(["± 95 %"] if repeated else []), "p50".ljust(_BAR_WIDTH) if of_entries else ""]
     rows = []
-    most = max((typical(result, drawn) or 0.0 for _, result in pairs), default=0.0)
+    most = max((median_of(result, drawn) or 0.0 for _, result in pairs), default=0.0)
     knee = knee_of(series)
     for point, result in pairs:
-        share = (typical(result, drawn) or 0.0) / most if most else 0.0
+        share = (median_of(result, drawn) or 0.0) / most if most else 0.0
         counts = {SeriesKind.ENTRIES: result.entries_before, SeriesKind.USERS: point.value}  # the heading has the unit
-        value = f"{counts[series.kind]:,}" if series.kind in counts else value_words(series.kind, point.value)
+        value = f"{counts[series.kind]:,}" if series.kind in counts else step_value_text(series.kind, point.value)
         mark = " ◀ knee" if point is knee else " (stopped)" if result.outcome.stopped_early else ""
         failures = sum(run.failures for run in runs_of(result))
         rows.append(
             (
                 value + mark,
-                rate(typical(result, "rps")),
+                rate(median_of(result, "rps")),
                 *([half_width(result, "rps")] if repeated else []),
                 text_bar(share),
-                *(milliseconds(typical(result, measure)) for measure in ("p50_us", "p95_us", "p99_us", "max_us")),
+                *(milliseconds(median_of(result, measure)) for measure in ("p50_us", "p95_us", "p99_us", "max_us")),
                 f"{failures:,}",
             )
         )
     heading = (*head, "p50 ms", "p95 ms", "p99 ms", "max ms", "failed")
-    return Table(f"Steps of {name}", heading, rows, spare=(head[-1], "max ms", "p95 ms", "p50 ms"))
+    return Table(f"Steps of {name}", heading, rows, optional_columns=(head[-1], "max ms", "p95 ms", "p50 ms"))

@@ -6,23 +6,23 @@ from collections.abc import Iterable, Sequence
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse
-from confman_tui.results.thresholds.metrics import Family, Of, kinds_of
+from confman_tui.results.thresholds.metrics import Family, RequestGroup, kinds_of
 from confman_tui.results.thresholds.objective import applies
-from confman_tui.settings import Rank, Resolved, Settings
-from confman_tui.settings.scenarios import DRILL_NAME, PRESETS, SWEPT, names, ran_as
+from confman_tui.settings import Rank, ResolvedSettings, Settings
+from confman_tui.settings.scenarios import DRILL_NAME, PRESETS, SWEEP_SCENARIOS, name_with_users, names
 from confman_tui.settings.setting import BENCH, CAPACITY, DRILL, SWEEP, WATCH
 from confman_tui.settings.workload import Workload
 
 _SETTING = "threshold"
-_WHAT_IT_DOES: dict[object, str] = {Of.WRITES: "only reads", Of.READS: "only writes"}
+_WHY_NO_DATA: dict[object, str] = {RequestGroup.WRITES: "only reads", RequestGroup.READS: "only writes"}
 
 
-def asked_of(settings: Settings) -> tuple[Threshold, ...]:
+def configured_thresholds(settings: Settings) -> tuple[Threshold, ...]:
     """Parse all thresholds of the settings; raises ThresholdError for an invalid one."""
     return tuple(parse(text, *(one.name for one in settings.own_scenarios)) for text in settings.thresholds)
 
 
-def check(resolved: Resolved) -> None:
+def check(resolved: ResolvedSettings) -> None:
     """Raise UsageError for a threshold that is invalid or that its scenario has no data for.
 
     A threshold from the command line must also name a scenario that will run.
@@ -30,28 +30,28 @@ def check(resolved: Resolved) -> None:
     settings, origin = resolved.settings, resolved.origins[_SETTING]
     source = {Rank.FLAG: f"--{_SETTING}", Rank.FILE: f"{origin.where}: {_SETTING}"}.get(origin.rank, origin.where)
     try:
-        asked = asked_of(settings)
+        configured = configured_thresholds(settings)
     except ThresholdError as error:
         raise UsageError(f"{source}: {error}") from None
     if settings.command == WATCH:
-        wrong = next((one for one in asked if not _is_for_watch(one)), None)
+        wrong = next((one for one in configured if not _is_for_watch(one)), None)
         if wrong is not None and origin.rank is Rank.FLAG:
             raise UsageError(
                 f"{source}: '{wrong}' can't be checked by watching; elections.count, .detect, .serving can"
             )
         return
-    chosen = chosen_of(settings)
-    for threshold in asked:
+    chosen = planned_scenarios(settings)
+    for threshold in configured:
         typed_for_capacity = settings.command == CAPACITY and origin.rank is Rank.FLAG
         if typed_for_capacity and not applies(threshold, settings.scenario(chosen[0])):
             raise UsageError(f"{source}: a capacity search of {chosen[0]} has no results for '{threshold}'")
         scenario = threshold.scenario
         if scenario is None:
             continue
-        named = [name for name in every_run(settings) if _is_called(scenario, name)]
-        if not any(_has_figures(threshold, workload_of(settings, name)) for name in named):
-            of = threshold.of.of
-            does = _WHAT_IT_DOES.get(of, f"sends no {of} request")
+        named = [name for name in runnable_names(settings) if _can_run_as(scenario, name)]
+        if not any(_has_metric(threshold, workload_of(settings, name)) for name in named):
+            of = threshold.definition.selection
+            does = _WHY_NO_DATA.get(of, f"sends no {of} request")
             raise UsageError(
                 f"{source}: '{threshold}' can never be checked: {scenario} {does}, so {threshold.metric} has no results"
             )
@@ -63,64 +63,64 @@ def check(resolved: Resolved) -> None:
 
 def for_watch(settings: Settings) -> tuple[Threshold, ...]:
     """Return the thresholds that ``confman-tui watch`` checks; other configured ones are meant for runs."""
-    return tuple(filter(_is_for_watch, asked_of(settings)))
+    return tuple(filter(_is_for_watch, configured_thresholds(settings)))
 
 
 def _is_for_watch(threshold: Threshold) -> bool:
     """Return whether the threshold is about elections and needs no writes."""
-    of = threshold.of
+    of = threshold.definition
     needs_writes = of.field in ("first_write_s", "recover90_s")
     return of.family is Family.ELECTIONS and threshold.scenario is None and not needs_writes
 
 
-def chosen_of(settings: Settings) -> tuple[str, ...]:
+def planned_scenarios(settings: Settings) -> tuple[str, ...]:
     """Return the scenarios that will run; in the TUI, any may."""
     if settings.command == DRILL:
         return (DRILL_NAME,)
     if settings.command == SWEEP:
-        return SWEPT
+        return SWEEP_SCENARIOS
     if settings.command == CAPACITY:
         return settings.scenario_names
-    return settings.scenario_names if settings.command == BENCH and settings.headless else every_run(settings)
+    return settings.scenario_names if settings.command == BENCH and settings.headless else runnable_names(settings)
 
 
 def for_run(
-    asked: Iterable[Threshold], scenario: str, users: int, workload: Workload, chosen: Sequence[Workload]
+    configured: Iterable[Threshold], scenario: str, users: int, workload: Workload, chosen: Sequence[Workload]
 ) -> tuple[Threshold, ...]:
     """Return the thresholds that apply to one run; ``chosen`` are the workloads of all planned scenarios.
 
     A general threshold is skipped for a scenario without its metric, unless no planned scenario has the metric: then
     each run shows it as unknown.
     """
-    own = {scenario, scenario if scenario == DRILL_NAME else ran_as(scenario, users)}
+    own = {scenario, scenario if scenario == DRILL_NAME else name_with_users(scenario, users)}
     return tuple(
         threshold
-        for threshold in asked
+        for threshold in configured
         if (
             threshold.scenario in own
             if threshold.scenario is not None
-            else _has_figures(threshold, workload) or not any(_has_figures(threshold, other) for other in chosen)
+            else _has_metric(threshold, workload) or not any(_has_metric(threshold, other) for other in chosen)
         )
     )
 
 
-def every_run(settings: Settings) -> tuple[str, ...]:
+def runnable_names(settings: Settings) -> tuple[str, ...]:
     return (*names(), *(one.name for one in (*PRESETS, *settings.own_scenarios)), DRILL_NAME)
 
 
-def _is_called(wanted: str, scenario: str) -> bool:
+def _can_run_as(wanted: str, scenario: str) -> bool:
     """Return whether a run of the scenario, with any number of users, can have the wanted name."""
     if scenario == DRILL_NAME:
         return wanted == scenario
     users = wanted.rpartition("-")[2].removesuffix("u")
-    return wanted == scenario or (users.isdecimal() and ran_as(scenario, int(users)) == wanted)
+    return wanted == scenario or (users.isdecimal() and name_with_users(scenario, int(users)) == wanted)
 
 
 def workload_of(settings: Settings, name: str) -> Workload:
     return (settings.drill_scenario if name == DRILL_NAME else settings.scenario(name)).workload
 
 
-def _has_figures(threshold: Threshold, workload: Workload) -> bool:
+def _has_metric(threshold: Threshold, workload: Workload) -> bool:
     if threshold.request:
         return bool(workload.locustfile)
-    return not kinds_of(threshold.of.of).isdisjoint(workload.mix)
+    return not kinds_of(threshold.definition.selection).isdisjoint(workload.mix)

@@ -12,28 +12,39 @@ from confman_tui.checks.reads.judgement import ReadsVerdict
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.core.percentiles import nearest_ranks, percentile
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.histogram import slots_of
+from confman_tui.load.histogram import decode_buckets
 from confman_tui.load.run_model import merged_latencies
 from confman_tui.results.election_causes import cause_counts
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
-from confman_tui.results.thresholds.metrics import CAUSES, COUNTED_ANYWAY, Family, Named, Of, Selection
+from confman_tui.results.thresholds.metrics import (
+    ALWAYS_KNOWN_COUNTS,
+    CAUSES,
+    Family,
+    NamedRequests,
+    RequestGroup,
+    Selection,
+)
 
-_WORSE = {ThresholdState.HELD: 0, ThresholdState.OPEN: 1, ThresholdState.UNKNOWN: 2, ThresholdState.BROKEN: 3}
-_REQUESTS: dict[Selection, str] = {Of.READS: "read", Of.WRITES: "write", Of.ALL: "request"}
+_SEVERITY = {ThresholdState.HELD: 0, ThresholdState.OPEN: 1, ThresholdState.UNKNOWN: 2, ThresholdState.BROKEN: 3}
+_REQUESTS: dict[Selection, str] = {
+    RequestGroup.READS: "read",
+    RequestGroup.WRITES: "write",
+    RequestGroup.ALL: "request",
+}
 
 
-def stands(
+def threshold_result(
     threshold: Threshold, state: ThresholdState, value: float | None = None, why: str = "", *, aborted: bool = False
 ) -> ThresholdResult:
     return ThresholdResult(str(threshold), state, threshold.measured_in, threshold.limit, value, why, aborted)
 
 
-def judged(threshold: Threshold, value: float | None, why: str = "") -> ThresholdResult:
+def check_value(threshold: Threshold, value: float | None, why: str = "") -> ThresholdResult:
     """Return passed or failed for a value, or unknown with the reason ``why`` for None."""
     if value is None:
-        return stands(threshold, ThresholdState.UNKNOWN, None, why)
-    return stands(threshold, ThresholdState.HELD if threshold.holds(value) else ThresholdState.BROKEN, value)
+        return threshold_result(threshold, ThresholdState.UNKNOWN, None, why)
+    return threshold_result(threshold, ThresholdState.HELD if threshold.passes(value) else ThresholdState.BROKEN, value)
 
 
 class Requests(Protocol):
@@ -46,25 +57,25 @@ class Requests(Protocol):
     def mean(self) -> float | None:
         """Return the mean latency of successful requests in µs; None if unknown."""
 
-    def at(self, percent: float) -> float | None:
+    def percentile(self, percent: float) -> float | None:
         """Return a latency percentile of successful requests in µs; None if unknown."""
 
 
-class _OfResult:
+class _ResultRequests:
     """The requests of one kind in a result."""
 
     def __init__(self, result: ScenarioResult, of: Selection) -> None:
         outcome = result.outcome
         every_ok = outcome.requests - outcome.failures
         totals: dict[Selection, tuple[int, int, str]] = {
-            Of.ALL: (every_ok, outcome.failures, outcome.histogram),
-            Of.READS: (outcome.reads_ok, outcome.reads_failed, outcome.read_histogram),
-            Of.WRITES: (outcome.writes_ok, outcome.writes_failed, outcome.write_histogram),
+            RequestGroup.ALL: (every_ok, outcome.failures, outcome.histogram),
+            RequestGroup.READS: (outcome.reads_ok, outcome.reads_failed, outcome.read_histogram),
+            RequestGroup.WRITES: (outcome.writes_ok, outcome.writes_failed, outcome.write_histogram),
             **{kind: (part.ok, part.failures, part.histogram) for kind, part in outcome.operations.items()},
         }
         parts = [totals.get(of, (0, 0, ""))]
-        if isinstance(of, Named):
-            parts = [(part.ok, part.failures, part.histogram) for part in of.among(outcome.named)]
+        if isinstance(of, NamedRequests):
+            parts = [(part.ok, part.failures, part.histogram) for part in of.matching_rows(outcome.named)]
         self.ok, self.failed = sum(part[0] for part in parts), sum(part[1] for part in parts)
         self._histograms = tuple(part[2] for part in parts)
         self.seconds = outcome.ended - outcome.started
@@ -76,56 +87,58 @@ class _OfResult:
             self._known = {percent: getattr(outcome, f"{name}_us") for percent, name in names.items()}
 
     def mean(self) -> float | None:
-        slots = _slots(self._histograms)
+        slots = _merged_buckets(self._histograms)
         return min(sum(map(mul, slots, slots.values())) / sum(slots.values()), self._greatest) if slots else None
 
-    def at(self, percent: float) -> float | None:
+    def percentile(self, percent: float) -> float | None:
         if (known := self._known.get(percent)) is not None:
             return float(known)
-        slots = _slots(self._histograms)
+        slots = _merged_buckets(self._histograms)
         return min(float(nearest_ranks(slots, [percent])[0]), self._greatest) if slots else None
 
 
 @lru_cache(maxsize=8)
-def _slots(histograms: tuple[str, ...]) -> Mapping[int, int]:
+def _merged_buckets(histograms: tuple[str, ...]) -> Mapping[int, int]:
     """Decode once for all thresholds. A bucket counts with its upper bound, at most 0.1 % above the exact value."""
-    return merged_latencies(slots_of(histogram) for histogram in histograms if histogram)
+    return merged_latencies(decode_buckets(histogram) for histogram in histograms if histogram)
 
 
-def final(threshold: Threshold, result: ScenarioResult) -> ThresholdResult:
+def check_final(threshold: Threshold, result: ScenarioResult) -> ThresholdResult:
     if threshold.window_s is not None:
-        return judged(threshold, None, "windows are only checked during a run")
-    outcome, watch, family = result.outcome, result.watch, threshold.of.family
+        return check_value(threshold, None, "windows are only checked during a run")
+    outcome, watch, family = result.outcome, result.watch, threshold.definition.family
     if family is Family.VERDICT:
-        return judged(threshold, *_of_writes(threshold, result.verification))
+        return check_value(threshold, *_verification_value(threshold, result.verification))
     if family is Family.STALE_READS:
-        return judged(threshold, *_of_stale_reads(threshold, result.reads_verdict))
+        return check_value(threshold, *_stale_reads_value(threshold, result.reads_verdict))
     if family is Family.STALL:
-        return judged(threshold, outcome.client_stall_s if outcome.requests else None, "client stall was not measured")
+        return check_value(
+            threshold, outcome.client_stall_s if outcome.requests else None, "client stall was not measured"
+        )
     wrote = outcome.writes_ok + outcome.writes_failed > 0 and not outcome.named  # a locustfile's are not recorded
     if family is Family.OUTAGES and not wrote and watch is not None and watch.pace.probe_s == 0.0:
-        return judged(
+        return check_value(
             threshold,
             None,
             "no writes: the run only reads, and --probe is off" if not outcome.named else "--probe is off",
         )
     outages = [one.seconds for one in result.outages if one.start + one.seconds > outcome.started]
-    requests = _OfResult(result, threshold.of.of)
-    value = figure(threshold, requests, outages, result.elections, outcome.not_started, outcome.schedule_lag_s)
-    return judged(threshold, value, "" if value is not None else _why_unknown(threshold, requests))
+    requests = _ResultRequests(result, threshold.definition.selection)
+    value = threshold_value(threshold, requests, outages, result.elections, outcome.not_started, outcome.schedule_lag_s)
+    return check_value(threshold, value, "" if value is not None else _why_unknown(threshold, requests))
 
 
 def _why_unknown(threshold: Threshold, requests: Requests) -> str:
-    if threshold.of.family is Family.ELECTIONS:
+    if threshold.definition.family is Family.ELECTIONS:
         judged_causes = threshold.aggregation in CAUSES
         return "the causes of its elections were not checked" if judged_causes else "no election showed this step"
-    what = _REQUESTS.get(threshold.of.of, f"{threshold.of.of} request")
+    what = _REQUESTS.get(threshold.definition.selection, f"{threshold.definition.selection} request")
     if threshold.aggregation in ("rate", "rps", "count"):
         return f"there was no {what}"
     return f"the result holds no histogram of its {what}s" if requests.ok else f"no {what} succeeded"
 
 
-def figure(
+def threshold_value(
     threshold: Threshold,
     requests: Requests | None,
     outages: Sequence[float] = (),
@@ -134,24 +147,24 @@ def figure(
     late_s: float = 0.0,
 ) -> float | None:
     """Return the value to check; None without data. ``outages`` are downtimes in seconds, ``late_s`` the send delay."""
-    match threshold.of.family:
+    match threshold.definition.family:
         case Family.LATENCY | Family.FAILURES if requests is not None:
-            return _of_requests(threshold, requests)
+            return _request_value(threshold, requests)
         case Family.OUTAGES:
             return aggregated(outages, threshold.aggregation, threshold.rank) or 0.0
         case Family.ELECTIONS:
-            return election_figure(threshold, elections)
+            return election_value(threshold, elections)
         case Family.SCHEDULE:
             return float(not_started) if threshold.metric == "not_started" else late_s
     return None
 
 
-def _of_requests(threshold: Threshold, requests: Requests) -> float | None:
+def _request_value(threshold: Threshold, requests: Requests) -> float | None:
     ok, failed = requests.ok, requests.failed
     if threshold.request and not ok + failed and threshold.window_s is None:
         return None  # a mistyped name must not pass
     if threshold.aggregation == "count":
-        return float(failed if threshold.of.family is Family.FAILURES else ok)
+        return float(failed if threshold.definition.family is Family.FAILURES else ok)
     if threshold.aggregation == "rate":
         return failed / (ok + failed) if ok + failed else None
     if threshold.aggregation == "rps":
@@ -160,7 +173,7 @@ def _of_requests(threshold: Threshold, requests: Requests) -> float | None:
         return ok / requests.seconds if began and requests.seconds > 0 else None
     if not ok:
         return None
-    return requests.mean() if threshold.rank is None else requests.at(threshold.rank)
+    return requests.mean() if threshold.rank is None else requests.percentile(threshold.rank)
 
 
 def aggregated(values: Sequence[float], aggregation: str, percent: float | None) -> float | None:
@@ -176,31 +189,31 @@ def aggregated(values: Sequence[float], aggregation: str, percent: float | None)
     return min(values) if percent == 0 else percentile(values, percent)
 
 
-def election_figure(threshold: Threshold, elections: Sequence[Election]) -> float | None:
+def election_value(threshold: Threshold, elections: Sequence[Election]) -> float | None:
     """Return an election metric, ignoring leader stalls; None without data or if a needed cause is unknown."""
     held = [one for one in elections if not one.stalled]
     if threshold.aggregation in CAUSES:
         counts = cause_counts(held)
         return None if counts is None else float(counts[ElectionCause(threshold.aggregation)])
-    if not threshold.of.field:
+    if not threshold.definition.field:
         return float(len(held))
-    steps = [value for one in held if (value := getattr(one, threshold.of.field)) is not None]
+    steps = [value for one in held if (value := getattr(one, threshold.definition.field)) is not None]
     return aggregated(steps, threshold.aggregation, threshold.rank)
 
 
-def _of_writes(threshold: Threshold, verified: Verification | None) -> tuple[float | None, str]:
+def _verification_value(threshold: Threshold, verified: Verification | None) -> tuple[float | None, str]:
     """Return (count, why unknown). A count of zero lost writes needs a conclusive verification."""
     if verified is None:
         return None, "no writes were verified"
-    count: int = getattr(verified, threshold.of.field)
-    if count or verified.judged or threshold.of.field in COUNTED_ANYWAY:
+    count: int = getattr(verified, threshold.definition.field)
+    if count or verified.conclusive or threshold.definition.field in ALWAYS_KNOWN_COUNTS:
         return float(count), ""
     if not verified.asked:
         return None, "the writes were not verified (--verify off)"
     return None, f"the writes could not be checked: {verified.note or 'nothing was read back'}"
 
 
-def _of_stale_reads(threshold: Threshold, verdict: ReadsVerdict | None) -> tuple[float | None, str]:
+def _stale_reads_value(threshold: Threshold, verdict: ReadsVerdict | None) -> tuple[float | None, str]:
     """Return (value, why unknown). A count of zero stale reads needs enough reads."""
     if verdict is None:
         return None, "the reads were not checked (--check-reads)"
@@ -222,8 +235,8 @@ def worst(earlier: Sequence[ThresholdResult], latest: Sequence[ThresholdResult])
 
 def _worse(before: ThresholdResult, latest: ThresholdResult) -> ThresholdResult:
     """Return the result in the worse state or, in the same state, with the worse value."""
-    if _WORSE[latest.state] != _WORSE[before.state]:
-        return max(before, latest, key=lambda one: _WORSE[one.state])
+    if _SEVERITY[latest.state] != _SEVERITY[before.state]:
+        return max(before, latest, key=lambda one: _SEVERITY[one.state])
     if latest.value is None or before.value is None:
         return latest
     try:
@@ -233,7 +246,7 @@ def _worse(before: ThresholdResult, latest: ThresholdResult) -> ThresholdResult:
     return (max if most else min)(latest, before, key=lambda one: one.value or 0.0)
 
 
-def judged_again(before: Sequence[ThresholdResult], verification: Verification) -> tuple[ThresholdResult, ...]:
+def recheck_verification(before: Sequence[ThresholdResult], verification: Verification) -> tuple[ThresholdResult, ...]:
     thresholds = []
     for held in before:
         try:
@@ -241,7 +254,7 @@ def judged_again(before: Sequence[ThresholdResult], verification: Verification) 
         except ThresholdError:  # from a file of another version
             thresholds.append(held)
             continue
-        if demanded.of.family is Family.VERDICT:
-            held = worst([held], [judged(demanded, *_of_writes(demanded, verification))])[0]
+        if demanded.definition.family is Family.VERDICT:
+            held = worst([held], [check_value(demanded, *_verification_value(demanded, verification))])[0]
         thresholds.append(held)
     return tuple(thresholds)

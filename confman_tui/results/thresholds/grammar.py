@@ -24,10 +24,10 @@ from dataclasses import dataclass, replace
 from decimal import Decimal
 
 from confman_tui.results.model import Unit
-from confman_tui.results.thresholds.metrics import BY_NAME, PERCENTILE, Metric, Named
+from confman_tui.results.thresholds.metrics import BY_NAME, PERCENTILE, Metric, NamedRequests
 from confman_tui.settings import scenarios
 from confman_tui.settings import values as numbers
-from confman_tui.settings.values import closest, shown
+from confman_tui.settings.values import closest, quote_input
 
 OPERATORS: dict[str, Callable[[float, float], bool]] = {
     "<=": operator.le,
@@ -39,11 +39,11 @@ OPERATORS: dict[str, Callable[[float, float], bool]] = {
 }
 FOR_ALL = "all"
 """May replace the scenario's name; means the same as no name."""
-LONGEST_WINDOW_S = 600
-_TIMES = {"us": Decimal(1), "ms": Decimal(1000), "s": Decimal(1_000_000)}
+MAX_WINDOW_S = 600
+_MICROSECONDS_PER_UNIT = {"us": Decimal(1), "ms": Decimal(1000), "s": Decimal(1_000_000)}
 _NUMBER = re.compile(r"[0-9]+(?:[.,_][0-9]+| [0-9]{3}(?![0-9]))*")
 _PERCENT = re.compile(r"[0-9]+(?:[.,][0-9]+)?")
-_MOST_PERCENT_DECIMALS = 4
+_MAX_PERCENT_DECIMALS = 4
 _WORD = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _SCENARIO = re.compile(r"([^:<>=!\[\]()%{]*):")
 _NAME = re.compile(r"\{ *name *:(.+)\}", re.IGNORECASE)
@@ -57,8 +57,8 @@ class ThresholdError(ValueError):
 
     def __init__(self, text: str, at: int, why: str) -> None:
         found = text[at : at + 12].strip()
-        where = f"column {at + 1}" + (f" ({shown(found)})" if found else " (its end)")
-        super().__init__(f"{shown(text)}, {where}: {why}")
+        where = f"column {at + 1}" + (f" ({quote_input(found)})" if found else " (its end)")
+        super().__init__(f"{quote_input(text)}, {where}: {why}")
         self.column = at + 1
         """Counted from 1."""
 
@@ -91,18 +91,22 @@ class Threshold:
         before = f"{self.scenario}: " if self.scenario is not None else ""
         window = f"[{self.window_s}s]" if self.window_s is not None else ""
         number = format(self.amount.normalize(), "f")
-        return f"{before}{self.figure}{window}{self.operator}{number}{self.unit}{' abort' * self.abort}"
+        return f"{before}{self.aggregate_name}{window}{self.operator}{number}{self.unit}{' abort' * self.abort}"
 
     @property
-    def figure(self) -> str:
+    def aggregate_name(self) -> str:
         """The metric with its aggregation, such as ``write.p(99)``."""
         argument = f"({self.percent:.7g})" if self.percent is not None else ""
         name = f"{{name:{self.request}}}" * bool(self.request)
         return f"{self.metric}{name}.{self.aggregation}{argument}"
 
     @property
-    def of(self) -> Metric:
-        return replace(BY_NAME[self.metric], of=Named(self.request)) if self.request else BY_NAME[self.metric]
+    def definition(self) -> Metric:
+        return (
+            replace(BY_NAME[self.metric], selection=NamedRequests(self.request))
+            if self.request
+            else BY_NAME[self.metric]
+        )
 
     @property
     def rank(self) -> float | None:
@@ -112,17 +116,17 @@ class Threshold:
     @property
     def measured_in(self) -> Unit:
         """The unit of the measured value and of `limit`."""
-        return self.of.units[self.aggregation]
+        return self.definition.units[self.aggregation]
 
     @property
     def limit(self) -> float:
         if self.measured_in is Unit.MICROSECONDS:
-            return float(self.amount * _TIMES[self.unit or "ms"])
+            return float(self.amount * _MICROSECONDS_PER_UNIT[self.unit or "ms"])
         if self.measured_in is Unit.SECONDS:
-            return float(self.amount * _TIMES[self.unit] / _TIMES["s"])
+            return float(self.amount * _MICROSECONDS_PER_UNIT[self.unit] / _MICROSECONDS_PER_UNIT["s"])
         return float(self.amount / 100 if self.unit == "%" else self.amount)
 
-    def holds(self, value: float) -> bool:
+    def passes(self, value: float) -> bool:
         return OPERATORS[self.operator](value, self.limit)
 
 
@@ -146,7 +150,7 @@ class _Parser:
 
     def threshold(self) -> Threshold:
         scenario = self._scenario()
-        metric, aggregation, percent = self._figure()
+        metric, aggregation, percent = self._metric_and_aggregation()
         window_s = self._window(metric)
         sign = self._operator()
         amount, unit = self._limit(metric.units[aggregation])
@@ -184,14 +188,14 @@ class _Parser:
         name = match[1].strip()
         if name == FOR_ALL:
             return None
-        if not is_scenario(name) and scenarios.ran_as(name, 1) not in {
-            scenarios.ran_as(one, 1) for one in self._workloads
+        if not is_scenario(name) and scenarios.name_with_users(name, 1) not in {
+            scenarios.name_with_users(one, 1) for one in self._workloads
         }:
             known = (*scenarios.names(), scenarios.DRILL_NAME, FOR_ALL, *self._workloads)
-            raise self._error(f"there is no such scenario; {_known(name, known)}", at)
+            raise self._error(f"there is no such scenario; {_suggestion_text(name, known)}", at)
         return name
 
-    def _figure(self) -> tuple[Metric, str, float | None]:
+    def _metric_and_aggregation(self) -> tuple[Metric, str, float | None]:
         self._skip_spaces()
         start = self._at
         words: list[tuple[str, int]] = []
@@ -211,13 +215,13 @@ class _Parser:
             if aggregation in BY_NAME:
                 allowed = ", ".join(BY_NAME[aggregation].shown_aggregations)
                 raise self._error(f"{aggregation} needs an aggregation after a dot: one of {allowed}")
-            raise self._error(f"it must follow a metric and a dot; {_known('', BY_NAME)}", start)
+            raise self._error(f"it must follow a metric and a dot; {_suggestion_text('', BY_NAME)}", start)
         metric = BY_NAME.get(name)
         if metric is None:
-            raise self._error(f"there is no metric {shown(name)}; {_known(name, BY_NAME)}", start)
+            raise self._error(f"there is no metric {quote_input(name)}; {_suggestion_text(name, BY_NAME)}", start)
         if aggregation not in metric.units:
             known = metric.shown_aggregations
-            raise self._error(f"{name} has no {shown(aggregation)}; {_known(aggregation, known)}", at)
+            raise self._error(f"{name} has no {quote_input(aggregation)}; {_suggestion_text(aggregation, known)}", at)
         percent = self._percent() if aggregation == PERCENTILE else None
         return metric, aggregation, percent
 
@@ -233,7 +237,7 @@ class _Parser:
             raise self._error("a percentile is written p(99)")
         self._skip_spaces()
         at, number = self._at, self._take(_PERCENT).replace(",", ".")
-        too_fine = len(number.partition(".")[2]) > _MOST_PERCENT_DECIMALS
+        too_fine = len(number.partition(".")[2]) > _MAX_PERCENT_DECIMALS
         if not number or too_fine or float(number) > 100:
             raise self._error("a percentile is a number from 0 to 100 with at most 4 decimals, such as p(99.9)", at)
         if 0 < float(number) < 1:
@@ -248,12 +252,12 @@ class _Parser:
         at = self._at
         if not self._take("["):
             return None
-        if not metric.windows:
-            with_windows = ", ".join(known.name for known in BY_NAME.values() if known.windows)
+        if not metric.supports_windows:
+            with_windows = ", ".join(known.name for known in BY_NAME.values() if known.supports_windows)
             raise self._error(f"{metric.name} has no windows; these have: {with_windows}", at)
         match = re.compile(r"([0-9]{1,4}) *s *\]").match(self._text, self._at)
-        if match is None or not 1 <= int(match[1]) <= LONGEST_WINDOW_S:
-            raise self._error(f"a window is whole seconds from 1 to {LONGEST_WINDOW_S}, such as [10s]", at)
+        if match is None or not 1 <= int(match[1]) <= MAX_WINDOW_S:
+            raise self._error(f"a window is whole seconds from 1 to {MAX_WINDOW_S}, such as [10s]", at)
         self._at = match.end()
         return int(match[1])
 
@@ -279,12 +283,14 @@ class _Parser:
         if unit == "abort" and before[:1] in (" ", "\t"):
             self._at, unit = at, ""
         times = measured_in in (Unit.MICROSECONDS, Unit.SECONDS)
-        allowed = tuple(_TIMES) if times else ("%",) if measured_in is Unit.SHARE else ()
+        allowed = tuple(_MICROSECONDS_PER_UNIT) if times else ("%",) if measured_in is Unit.SHARE else ()
         if unit and unit not in allowed:
             of = f"one of {', '.join(allowed)}" if len(allowed) > 1 else allowed[0] if allowed else "none"
-            raise self._error(f"{shown(unit)} is not a unit of this metric; its unit is {of}", self._at - len(unit))
+            raise self._error(
+                f"{quote_input(unit)} is not a unit of this metric; its unit is {of}", self._at - len(unit)
+            )
         if measured_in is Unit.SECONDS and not unit:
-            raise self._error(f"a time needs its unit: {', '.join(_TIMES)}", at)
+            raise self._error(f"a time needs its unit: {', '.join(_MICROSECONDS_PER_UNIT)}", at)
         if measured_in is Unit.SHARE and amount > (100 if unit else 1):
             raise self._error("a share is 0 to 1, or 0 % to 100 %", start)
         if measured_in is Unit.SHARE and amount == 1 and not unit:
@@ -304,10 +310,10 @@ def is_scenario(name: str) -> bool:
     if name == scenarios.DRILL_NAME:
         return True
     users = re.search(r"-([1-9][0-9]{0,5})u$", name)
-    return users is not None and any(scenarios.ran_as(one, int(users[1])) == name for one in scenarios.names())
+    return users is not None and any(scenarios.name_with_users(one, int(users[1])) == name for one in scenarios.names())
 
 
-def _known(word: str, known: Iterable[str]) -> str:
+def _suggestion_text(word: str, known: Iterable[str]) -> str:
     names = tuple(known)
     close = closest(word, names) if word else None
     hint = f"did you mean {close}? K" if close else "k"

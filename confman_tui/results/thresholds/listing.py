@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from textwrap import wrap
 
-from confman_tui.results.thresholds.grammar import LONGEST_WINDOW_S, OPERATORS
+from confman_tui.results.thresholds.grammar import MAX_WINDOW_S, OPERATORS
 from confman_tui.results.thresholds.live import SETTLES_S
 from confman_tui.results.thresholds.metrics import METRICS
 
@@ -17,7 +17,7 @@ _ABOUT = (
     "With -f, one request name is selected as in 'requests{name:login}.p(99)<50ms' or 'failures{name:login}.rate<1%'.",
     f"Operators: {' '.join(OPERATORS)}. Times take us, ms or s (a latency without a unit is in ms, as in k6); "
     "failure rates take % or a fraction below 1.",
-    f"[10s] checks a sliding window of ten seconds, once per second (1 to {LONGEST_WINDOW_S}); checking starts with "
+    f"[10s] checks a sliding window of ten seconds, once per second (1 to {MAX_WINDOW_S}); checking starts with "
     "the first full window, and the threshold fails if any window fails.",
     "abort ends the run, its repeats and its series as soon as it fails; other scenarios continue. Averages, "
     f"percentiles and rates over the whole run are not checked in its first {SETTLES_S:g} s, and minimum counts only "
@@ -27,13 +27,13 @@ _ABOUT = (
 )
 
 
-def listing() -> str:
+def help_text() -> str:
     lines = [line for paragraph in _ABOUT for line in (*wrap(paragraph, _WIDTH, break_on_hyphens=False), "")]
     name_width = max(len(metric.name) for metric in METRICS)
     lines.append(f"{'metric':<{name_width}}  meaning; aggregations ([N s]: windows allowed)")
     for metric in METRICS:
-        window = " [N s]" if metric.windows else ""
-        words = f"{metric.words}; {', '.join(metric.shown_aggregations)}{window}"
+        window = " [N s]" if metric.supports_windows else ""
+        words = f"{metric.description}; {', '.join(metric.shown_aggregations)}{window}"
         first, *more = wrap(words, _WIDTH - name_width - 2)
         lines += [f"{metric.name:<{name_width}}  {first}", *(" " * (name_width + 2) + line for line in more)]
     return "\n".join(lines)

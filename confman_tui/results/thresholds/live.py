@@ -8,11 +8,11 @@ from dataclasses import dataclass, field, replace
 from confman_tui.cluster.elections import Election, WriteWindow
 from confman_tui.load.run_model import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
-from confman_tui.results.thresholds.evaluation import figure, final, judged, stands
+from confman_tui.results.thresholds.evaluation import check_final, check_value, threshold_result, threshold_value
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.thresholds.metrics import CAUSES, Family, Named, Selection
-from confman_tui.results.thresholds.stretch import Stretch
-from confman_tui.results.thresholds.words import value_words
+from confman_tui.results.thresholds.metrics import CAUSES, Family, NamedRequests, Selection
+from confman_tui.results.thresholds.stretch import RequestWindow
+from confman_tui.results.thresholds.words import format_threshold_value
 
 SETTLES_S = 2.0
 """Whole-run averages, percentiles and rates are not checked earlier, while connections open and users start."""
@@ -27,8 +27,8 @@ class _Windows:
     full: int = 0
     empty: int = 0
     """The number of windows without data."""
-    broken: int = 0
-    first_s: float = 0.0
+    failed: int = 0
+    first_failure_s: float = 0.0
     """The end of the first failed window, in seconds from the run's start."""
     worst: float | None = None
 
@@ -37,35 +37,37 @@ class _Windows:
         if value is None:
             self.empty += 1
             return
-        holds = threshold.holds(value)
+        holds = threshold.passes(value)
         if not holds:
-            self.broken += 1
-            if self.broken == 1:
-                self.first_s = at_s
+            self.failed += 1
+            if self.failed == 1:
+                self.first_failure_s = at_s
         if self.worst is None or threshold.operator in ("<", "<="):
             self.worst = value if self.worst is None else max(self.worst, value)
         elif threshold.operator in (">", ">="):
             self.worst = min(self.worst, value)
-        elif not holds and self.broken == 1:
+        elif not holds and self.failed == 1:
             self.worst = value
 
     @property
-    def broken_words(self) -> str:
-        return f"in {self.broken} of {self.full} window{'s' * (self.full != 1)}, first after {self.first_s:.0f} s"
+    def failure_text(self) -> str:
+        return (
+            f"in {self.failed} of {self.full} window{'s' * (self.full != 1)}, first after {self.first_failure_s:.0f} s"
+        )
 
 
 @dataclass(slots=True)
-class _Watched:
+class _ThresholdTracker:
     """The state of one threshold during the run."""
 
     threshold: Threshold
-    stretch: Stretch | None
+    requests: RequestWindow | None
     """None if the threshold is not about requests."""
     windows: _Windows = field(default_factory=_Windows)
-    standing: ThresholdResult | None = None
+    current: ThresholdResult | None = None
     aborted: ThresholdResult | None = None
     """The result at the moment when the threshold aborted the run."""
-    was_broken: bool = False
+    has_failed: bool = False
 
 
 class LiveThresholds:
@@ -77,16 +79,19 @@ class LiveThresholds:
         self._late_s = self._stall_s = 0.0
         wanted: dict[tuple[Selection, int | None], list[Threshold]] = {}
         for one in thresholds:
-            if one.of.windows:
-                wanted.setdefault((one.of.of, one.window_s), []).append(one)
-        self._stretches = {key: Stretch(*key, those) for key, those in wanted.items()}
-        self._watched = [_Watched(one, self._stretches.get((one.of.of, one.window_s))) for one in thresholds]
+            if one.definition.supports_windows:
+                wanted.setdefault((one.definition.selection, one.window_s), []).append(one)
+        self._request_windows = {key: RequestWindow(*key, those) for key, those in wanted.items()}
+        self._trackers = [
+            _ThresholdTracker(one, self._request_windows.get((one.definition.selection, one.window_s)))
+            for one in thresholds
+        ]
 
     @property
-    def standing(self) -> tuple[ThresholdResult, ...]:
-        return tuple(one.standing or stands(one.threshold, ThresholdState.OPEN) for one in self._watched)
+    def current(self) -> tuple[ThresholdResult, ...]:
+        return tuple(one.current or threshold_result(one.threshold, ThresholdState.OPEN) for one in self._trackers)
 
-    def second(
+    def add_sample(
         self, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
     ) -> tuple[ThresholdResult, ...]:
         """Return the thresholds that fail for the first time with this sample. Warm-up samples are ignored.
@@ -98,38 +103,38 @@ class LiveThresholds:
         self._seconds += sample.end - sample.start
         self._late_s = max(self._late_s, sample.schedule_lag_s)
         self._stall_s = max(self._stall_s, sample.client_stall_s or 0.0)
-        whole = {key: stretch.add(sample) for key, stretch in self._stretches.items()}
+        whole = {key: stretch.add(sample) for key, stretch in self._request_windows.items()}
         news = []
-        for one in self._watched:
+        for one in self._trackers:
             threshold = one.threshold
             if threshold.window_s is not None:
-                if whole[threshold.of.of, threshold.window_s]:
-                    one.standing = self._over_window(one)
+                if whole[threshold.definition.selection, threshold.window_s]:
+                    one.current = self._over_window(one)
             else:
-                one.standing = self._over_run(one, sample, outages, elections)
-            if one.standing is not None and one.standing.state is ThresholdState.BROKEN and not one.was_broken:
-                one.was_broken = True
-                news.append(one.standing)
+                one.current = self._over_run(one, sample, outages, elections)
+            if one.current is not None and one.current.state is ThresholdState.BROKEN and not one.has_failed:
+                one.has_failed = True
+                news.append(one.current)
         return tuple(news)
 
     def abort(self) -> ThresholdResult | None:
         """Return the first failed ``abort`` threshold, which ends the run; None if there is none, and on later
         calls."""
-        if any(one.aborted for one in self._watched):
+        if any(one.aborted for one in self._trackers):
             return None
-        for one in self._watched:
-            if one.threshold.abort and one.standing is not None and one.standing.state is ThresholdState.BROKEN:
-                one.aborted = replace(one.standing, aborted=True)
+        for one in self._trackers:
+            if one.threshold.abort and one.current is not None and one.current.state is ThresholdState.BROKEN:
+                one.aborted = replace(one.current, aborted=True)
                 return one.aborted
         return None
 
     def final(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
         ended = []
-        for one in self._watched:
-            last = final(one.threshold, result) if one.threshold.window_s is None else self._windows_ended(one)
-            named = one.threshold.of.of
-            if isinstance(named, Named) and not named.among(result.outcome.named):
-                last = judged(one.threshold, None, f"there was no request named {named}")
+        for one in self._trackers:
+            last = check_final(one.threshold, result) if one.threshold.window_s is None else self._windows_ended(one)
+            named = one.threshold.definition.selection
+            if isinstance(named, NamedRequests) and not named.matching_rows(result.outcome.named):
+                last = check_value(one.threshold, None, f"there was no request named {named}")
             if one.aborted is not None:
                 # a threshold that ended the run stays failed, whatever the last requests do to its value
                 broken = last if last.state is ThresholdState.BROKEN else one.aborted
@@ -139,57 +144,61 @@ class LiveThresholds:
 
     # -- one threshold
 
-    def _over_window(self, one: _Watched) -> ThresholdResult:
-        threshold, stretch = one.threshold, one.stretch
+    def _over_window(self, one: _ThresholdTracker) -> ThresholdResult:
+        threshold, stretch = one.threshold, one.requests
         assert stretch is not None
         if not stretch.filled:
-            return stands(threshold, ThresholdState.OPEN)
-        value = figure(threshold, stretch)
+            return threshold_result(threshold, ThresholdState.OPEN)
+        value = threshold_value(threshold, stretch)
         one.windows.add(threshold, value, self._seconds)
-        if one.windows.broken:
+        if one.windows.failed:
             worst = one.windows.worst
-            now_words = "" if value is None else f"now {value_words(value, threshold.measured_in, threshold.limit)}, "
-            return stands(threshold, ThresholdState.BROKEN, worst, now_words + one.windows.broken_words)
+            now_words = (
+                ""
+                if value is None
+                else f"now {format_threshold_value(value, threshold.measured_in, threshold.limit)}, "
+            )
+            return threshold_result(threshold, ThresholdState.BROKEN, worst, now_words + one.windows.failure_text)
         if value is None:
-            return stands(threshold, ThresholdState.OPEN)
-        return judged(threshold, value)
+            return threshold_result(threshold, ThresholdState.OPEN)
+        return check_value(threshold, value)
 
-    def _windows_ended(self, one: _Watched) -> ThresholdResult:
+    def _windows_ended(self, one: _ThresholdTracker) -> ThresholdResult:
         threshold, windows = one.threshold, one.windows
-        if windows.broken:
-            return stands(threshold, ThresholdState.BROKEN, windows.worst, windows.broken_words)
+        if windows.failed:
+            return threshold_result(threshold, ThresholdState.BROKEN, windows.worst, windows.failure_text)
         why = ""
         if not windows.full:
             why = f"no window was full, the run lasted {self._seconds:.1f} s"
         elif windows.empty:
             why = f"nothing to check in {windows.empty} of {windows.full} windows"
-        return judged(threshold, windows.worst if not why else None, why)
+        return check_value(threshold, windows.worst if not why else None, why)
 
     def _over_run(
-        self, one: _Watched, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
+        self, one: _ThresholdTracker, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
     ) -> ThresholdResult:
         threshold = one.threshold
-        value = figure(threshold, one.stretch, outages, elections, sample.not_started, self._late_s)
-        if threshold.of.family is Family.STALL:
+        value = threshold_value(threshold, one.requests, outages, elections, sample.not_started, self._late_s)
+        if threshold.definition.family is Family.STALL:
             value = self._stall_s
-        if value is None or not self._may_judge(threshold, value):
-            return stands(threshold, ThresholdState.OPEN, value)
-        return judged(threshold, value)
+        if value is None or not self._can_check_yet(threshold, value):
+            return threshold_result(threshold, ThresholdState.OPEN, value)
+        return check_value(threshold, value)
 
-    def _may_judge(self, threshold: Threshold, value: float) -> bool:
+    def _can_check_yet(self, threshold: Threshold, value: float) -> bool:
         if threshold.aggregation in _GROWING:
             may_come = threshold.operator in (">", ">=", "!=")
             may_come = may_come or (threshold.operator == "==" and value < threshold.limit)
-            return threshold.holds(value) or not may_come
-        if threshold.of.family not in (Family.LATENCY, Family.FAILURES):
+            return threshold.passes(value) or not may_come
+        if threshold.definition.family not in (Family.LATENCY, Family.FAILURES):
             return True
         if threshold.aggregation == "min":
             # it can only decrease
-            return threshold.holds(value) or threshold.operator in (">", ">=")
+            return threshold.passes(value) or threshold.operator in (">", ">=")
         return self._seconds >= SETTLES_S - 0.05
 
 
-def seconds_without_writes(
+def downtime_durations(
     closed: Sequence[WriteWindow], open_window: WriteWindow | None, began: float, ended: float, now: float
 ) -> list[float]:
     """Return the seconds of each write downtime that overlaps [began, ended]; an open one counts until ``now``."""

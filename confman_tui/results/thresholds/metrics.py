@@ -19,7 +19,7 @@ _Row = TypeVar("_Row")
 _TREND = ("avg", "min", "med", "max", PERCENTILE)
 
 
-class Of(StrEnum):
+class RequestGroup(StrEnum):
     """The requests that a metric is about; without any, it has no value."""
 
     READS = "reads"
@@ -28,7 +28,7 @@ class Of(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Named:
+class NamedRequests:
     """A locustfile's requests of one name, as in ``requests{name:login}``."""
 
     name: str
@@ -37,20 +37,24 @@ class Named:
     def __str__(self) -> str:
         return f"'{self.name}'"
 
-    def among(self, rows: Mapping[str, _Row]) -> list[_Row]:
+    def matching_rows(self, rows: Mapping[str, _Row]) -> list[_Row]:
         """Return the matching rows of a sample's or an outcome's ``named``."""
         return [row for label, row in rows.items() if self.name in (label, label.partition(" ")[2])]
 
 
-Selection = Of | OperationKind | Named
+Selection = RequestGroup | OperationKind | NamedRequests
 
 
 def kinds_of(of: Selection) -> frozenset[OperationKind]:
     if isinstance(of, OperationKind):
         return frozenset((of,))
-    if isinstance(of, Named):
+    if isinstance(of, NamedRequests):
         return frozenset()
-    return {Of.READS: READ_KINDS, Of.WRITES: WRITE_KINDS, Of.ALL: frozenset(OperationKind)}[of]
+    return {
+        RequestGroup.READS: READ_KINDS,
+        RequestGroup.WRITES: WRITE_KINDS,
+        RequestGroup.ALL: frozenset(OperationKind),
+    }[of]
 
 
 class Family(Enum):
@@ -73,16 +77,16 @@ class Metric:
     """A metric that thresholds can be set on."""
 
     name: str
-    words: str
+    description: str
     family: Family
-    of: Selection
+    selection: Selection
     units: Mapping[str, Unit]
     """Units by aggregation."""
     field: str = ""
     """The field of `Election` or `Verification` with its values."""
 
     @property
-    def windows(self) -> bool:
+    def supports_windows(self) -> bool:
         return self.family in (Family.LATENCY, Family.FAILURES)
 
     @property
@@ -95,49 +99,49 @@ def _trend(unit: Unit, **more: Unit) -> dict[str, Unit]:
     return {**dict.fromkeys(_TREND, unit), **more}
 
 
-def _latency(name: str, of: Of | OperationKind, words: str) -> Metric:
+def _latency(name: str, of: RequestGroup | OperationKind, words: str) -> Metric:
     units = _trend(Unit.MICROSECONDS, rps=Unit.PER_SECOND, count=Unit.COUNT)
     return Metric(name, f"{words}: latency, rate (rps) and count", Family.LATENCY, of, units)
 
 
-def _failures(name: str, of: Of | OperationKind, words: str) -> Metric:
+def _failures(name: str, of: RequestGroup | OperationKind, words: str) -> Metric:
     return Metric(name, words, Family.FAILURES, of, {"rate": Unit.SHARE, "count": Unit.COUNT})
 
 
 def _step(name: str, field: str, words: str) -> Metric:
-    return Metric(f"elections.{name}", words, Family.ELECTIONS, Of.ALL, _trend(Unit.SECONDS), field)
+    return Metric(f"elections.{name}", words, Family.ELECTIONS, RequestGroup.ALL, _trend(Unit.SECONDS), field)
 
 
 def _verdict(name: str, field: str, words: str) -> Metric:
-    return Metric(name, words, Family.VERDICT, Of.WRITES, {"count": Unit.COUNT}, field)
+    return Metric(name, words, Family.VERDICT, RequestGroup.WRITES, {"count": Unit.COUNT}, field)
 
 
 METRICS: tuple[Metric, ...] = (
-    _latency("read", Of.READS, "successful reads"),
-    _latency("write", Of.WRITES, "successful writes"),
-    _latency("requests", Of.ALL, "successful reads and writes"),
-    _failures("failures", Of.ALL, "failed requests: share of all requests (rate) and count"),
-    _failures("read.failures", Of.READS, "failed reads"),
-    _failures("write.failures", Of.WRITES, "failed writes"),
+    _latency("read", RequestGroup.READS, "successful reads"),
+    _latency("write", RequestGroup.WRITES, "successful writes"),
+    _latency("requests", RequestGroup.ALL, "successful reads and writes"),
+    _failures("failures", RequestGroup.ALL, "failed requests: share of all requests (rate) and count"),
+    _failures("read.failures", RequestGroup.READS, "failed reads"),
+    _failures("write.failures", RequestGroup.WRITES, "failed writes"),
     Metric(
         "unavailable",
         "write downtime: periods with no acknowledged write (0 s if none)",
         Family.OUTAGES,
-        Of.ALL,
+        RequestGroup.ALL,
         _trend(Unit.SECONDS, total=Unit.SECONDS, count=Unit.COUNT),
     ),
     Metric(
         "stall",
         "client stall: the longest that one user went without a success",
         Family.STALL,
-        Of.ALL,
+        RequestGroup.ALL,
         {"max": Unit.SECONDS},
     ),
     Metric(
         "elections",
         "number of elections, in total and by cause",
         Family.ELECTIONS,
-        Of.ALL,
+        RequestGroup.ALL,
         dict.fromkeys(("count", *CAUSES), Unit.COUNT),
     ),
     _step("detect", "detected_s", "time until the loss of the leader was detected"),
@@ -155,16 +159,26 @@ METRICS: tuple[Metric, ...] = (
         "reads.stale",
         "stale reads found by --check-reads: age of the oldest (max; 0 s if none) and count",
         Family.STALE_READS,
-        Of.ALL,
+        RequestGroup.ALL,
         {"max": Unit.SECONDS, "count": Unit.COUNT},
     ),
     Metric(
-        "not_started", "requests of an open loop that were never sent", Family.SCHEDULE, Of.ALL, {"count": Unit.COUNT}
+        "not_started",
+        "requests of an open loop that were never sent",
+        Family.SCHEDULE,
+        RequestGroup.ALL,
+        {"count": Unit.COUNT},
     ),
-    Metric("late", "how far an open loop fell behind its schedule", Family.SCHEDULE, Of.ALL, {"max": Unit.SECONDS}),
+    Metric(
+        "late",
+        "how far an open loop fell behind its schedule",
+        Family.SCHEDULE,
+        RequestGroup.ALL,
+        {"max": Unit.SECONDS},
+    ),
     *(_latency(kind.value, kind, f"successful {kind} requests") for kind in OperationKind),
     *(_failures(f"{kind}.failures", kind, f"failed {kind} requests") for kind in OperationKind),
 )
 BY_NAME: dict[str, Metric] = {metric.name: metric for metric in METRICS}
-COUNTED_ANYWAY = frozenset({"unknown", "acknowledged"})
+ALWAYS_KNOWN_COUNTS = frozenset({"unknown", "acknowledged"})
 """Verification fields that are known even if the check was inconclusive."""

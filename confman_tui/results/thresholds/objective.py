@@ -6,21 +6,21 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
 from confman_tui.core.errors import UsageError
-from confman_tui.load.saturation import CPU_LIMIT, MUCH_WAITING
+from confman_tui.load.saturation import CPU_LIMIT, HIGH_CPU_WAIT
 from confman_tui.results.capacity import Trial, TrialOutcome
 from confman_tui.results.model import ScenarioResult, Unit
-from confman_tui.results.thresholds.evaluation import final
+from confman_tui.results.thresholds.evaluation import check_final
 from confman_tui.results.thresholds.grammar import Threshold, parse
 from confman_tui.results.thresholds.metrics import Family, kinds_of
-from confman_tui.results.thresholds.words import failure_words, present_words, value_words
+from confman_tui.results.thresholds.words import current_value_text, format_threshold_value, threshold_failure_text
 from confman_tui.settings.scenarios import Scenario
 
 DEFAULT_LATENCY = "requests.p(99)<50ms"
 DEFAULT_FAILURES = "failures.rate<0.1%"
 _NO_ELECTION = "elections.count==0 abort"
-MOST_BEHIND = 0.03
+MAX_BACKLOG_SHARE = 0.03
 """A trial that ends with more than this share of its requests still queued did not keep up."""
-_SENDERS_BUSY = 0.8
+_MAX_BUSY_CONNECTIONS_SHARE = 0.8
 """If this share of the connections would be busy even on an idle cluster, they are too few."""
 
 
@@ -32,7 +32,7 @@ class Objective:
     """Checked in each trial; the first is the latency threshold."""
     required: tuple[Threshold, ...]
     """Throughput thresholds, such as ``write.rps>1000``: checked once, at the rate that was found."""
-    words: str
+    text: str
 
     @classmethod
     def of(cls, asked: Iterable[Threshold], scenario: Scenario, step_s: float) -> Objective:
@@ -46,8 +46,8 @@ class Objective:
         each = sorted((one for one in given if not _is_throughput(one)), key=lambda one: not _is_latency(one))
         if not any(map(_is_latency, each)):
             each.insert(0, parse(DEFAULT_LATENCY))
-        words = " and ".join(_words(one, scenario) for one in each)
-        if not any(one.of.family is Family.FAILURES and _covers_all(one, scenario) for one in each):
+        words = " and ".join(_requirement_text(one, scenario) for one in each)
+        if not any(one.definition.family is Family.FAILURES and _covers_all(one, scenario) for one in each):
             each.append(parse(DEFAULT_FAILURES))
         return cls((*each, parse(_NO_ELECTION)), tuple(filter(_is_throughput, given)), words)
 
@@ -58,9 +58,11 @@ class Objective:
 
     def unmet(self, best: ScenarioResult) -> tuple[str, ...]:
         """Describe the throughput thresholds that the best trial fails."""
-        return tuple(failure_words(result) for one in self.required if (result := final(one, best)).failed)
+        return tuple(
+            threshold_failure_text(result) for one in self.required if (result := check_final(one, best)).failed
+        )
 
-    def trial(self, result: ScenarioResult, step_s: float, idle_s: float, *, new_term: bool = False) -> Trial:
+    def classify_trial(self, result: ScenarioResult, step_s: float, idle_s: float, *, new_term: bool = False) -> Trial:
         """Classify a run of ``step_s`` planned seconds. ``idle_s`` is the median latency without queueing.
 
         ``new_term`` says that the term rose, even if no election has been measured yet.
@@ -73,10 +75,14 @@ class Objective:
         if result.outcome.invalid or (result.outcome.stopped_early and not result.aborted):
             return Trial(rate, TrialOutcome.VOID, result.note)
         behind = fell_behind(result, step_s, idle_s)
-        failed = [f"{parse(one.expression).figure} {present_words(one)}" for one in result.thresholds if one.failed]
+        failed = [
+            f"{parse(one.expression).aggregate_name} {current_value_text(one)}"
+            for one in result.thresholds
+            if one.failed
+        ]
         if not (failed or behind):
             return Trial(rate, TrialOutcome.SUSTAINED)
-        if rate * idle_s > _SENDERS_BUSY * result.users and idle_s < self.latency_s:
+        if rate * idle_s > _MAX_BUSY_CONNECTIONS_SHARE * result.users and idle_s < self.latency_s:
             return Trial(rate, TrialOutcome.GENERATOR, f"{result.users} connections were too few: try more --users")
         if _generator_was_busy(result) or (not behind and self._generator_stalled(result)):
             return Trial(rate, TrialOutcome.GENERATOR, f"the generator was the limit: try {_more_workers(result)}")
@@ -96,19 +102,19 @@ class Objective:
 
 def applies(threshold: Threshold, scenario: Scenario) -> bool:
     """Return whether the scenario's trials have the threshold's metric; valid trials have no election."""
-    metric = threshold.of
-    has_requests = not kinds_of(metric.of).isdisjoint(scenario.workload.mix)
+    metric = threshold.definition
+    has_requests = not kinds_of(metric.selection).isdisjoint(scenario.workload.mix)
     of_election = metric.family is Family.ELECTIONS and bool(metric.field)
     return threshold.scenario in (None, scenario.name) and has_requests and not of_election
 
 
 def fell_behind(result: ScenarioResult, step_s: float, idle_s: float) -> bool:
     """Return whether requests piled up, so that a longer run would fail any latency limit."""
-    outcome, slack_s = result.outcome, MOST_BEHIND * (result.warmup_s + step_s)
+    outcome, slack_s = result.outcome, MAX_BACKLOG_SHARE * (result.warmup_s + step_s)
     queued_s = result.duration_s - step_s - idle_s + outcome.not_started / (result.rate or 1)
     # A growing queue delays the median by half its final length; a hiccup at the end does not.
     growing = (outcome.p50_us or 0) / 1e6 - idle_s > slack_s / 2
-    return (queued_s > slack_s and growing) or outcome.not_started > MOST_BEHIND * outcome.requests
+    return (queued_s > slack_s and growing) or outcome.not_started > MAX_BACKLOG_SHARE * outcome.requests
 
 
 def _generator_was_busy(result: ScenarioResult) -> bool:
@@ -116,7 +122,7 @@ def _generator_was_busy(result: ScenarioResult) -> bool:
     gauges = result.generator.gauges if result.generator is not None else {}
     threads = (("engine_cpu", "engine_wait"), ("worker_cpu_max", "worker_wait_max"))
     for cpu, wait in ([gauges[name].mean if name in gauges else 0.0 for name in names] for names in threads):
-        starved = wait > max(MUCH_WAITING, 2 * cpu)
+        starved = wait > max(HIGH_CPU_WAIT, 2 * cpu)
         if starved or cpu + wait > CPU_LIMIT:
             return True
     return result.generator_bound is not None
@@ -128,21 +134,21 @@ def _more_workers(result: ScenarioResult) -> str:
 
 
 def _is_latency(threshold: Threshold) -> bool:
-    return threshold.of.family is Family.LATENCY and threshold.measured_in is Unit.MICROSECONDS
+    return threshold.definition.family is Family.LATENCY and threshold.measured_in is Unit.MICROSECONDS
 
 
 def _is_throughput(threshold: Threshold) -> bool:
-    return threshold.of.family is Family.LATENCY and not _is_latency(threshold)
+    return threshold.definition.family is Family.LATENCY and not _is_latency(threshold)
 
 
 def _covers_all(threshold: Threshold, scenario: Scenario) -> bool:
-    return kinds_of(threshold.of.of).issuperset(scenario.workload.mix)
+    return kinds_of(threshold.definition.selection).issuperset(scenario.workload.mix)
 
 
-def _words(threshold: Threshold, scenario: Scenario) -> str:
-    name = threshold.figure
+def _requirement_text(threshold: Threshold, scenario: Scenario) -> str:
+    name = threshold.aggregate_name
     if _is_latency(threshold):
         name = threshold.aggregation if threshold.percent is None else f"p{threshold.percent:g}"
         name = name if _covers_all(threshold, scenario) else f"{threshold.metric} {name}"
     window = f" in every {threshold.window_s} s" if threshold.window_s else ""
-    return f"{name} {threshold.operator} {value_words(threshold.limit, threshold.measured_in)}{window}"
+    return f"{name} {threshold.operator} {format_threshold_value(threshold.limit, threshold.measured_in)}{window}"

@@ -12,15 +12,15 @@ from confman_tui.core.percentiles import nearest_rank
 from confman_tui.load.histogram import LatencyCounts
 from confman_tui.load.run_model import OperationSample, SecondSample
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.thresholds.metrics import Named, Selection, kinds_of
+from confman_tui.results.thresholds.metrics import NamedRequests, Selection, kinds_of
 
 SLACK_S = 0.5
 """The minimum sample length, and the tolerance of a window's length: samples end late, and the last is cut off."""
-_CLASS_BITS = 9
+_BUCKET_BITS = 9
 """A bucket is 512 µs wide."""
 
 
-class Stretch:
+class RequestWindow:
     """Request statistics over the last ``window_s`` seconds or (None) the whole run, shared by its thresholds."""
 
     def __init__(self, of: Selection, window_s: int | None, thresholds: Iterable[Threshold]) -> None:
@@ -34,34 +34,38 @@ class Stretch:
         self._percents = sorted({one.rank for one in thresholds if one.rank is not None})
         self._averaged = any(one.aggregation == "avg" for one in thresholds)
         self._whole, self._window = LatencyCounts(), _WindowCounts()
-        self._held: deque[SecondSample] = deque()
+        self._samples: deque[SecondSample] = deque()
         self._sum = 0
-        self._at: dict[float, int] = {}
+        self._percentiles: dict[float, int] = {}
 
     def add(self, sample: SecondSample) -> bool:
         """Add the next sample; return False if it is too short to count in a window."""
         if self._window_s is None:
-            self._take(sample, 1)
+            self._accumulate(sample, 1)
             self.seconds += sample.end - sample.start
         elif sample.end - sample.start < SLACK_S:
             return False
         else:
-            self._take(sample, 1)
-            self._held.append(sample)
+            self._accumulate(sample, 1)
+            self._samples.append(sample)
             begins = sample.end - self._window_s
-            while self._held[0].start < begins - SLACK_S and len(self._held) > 1:
-                self._take(self._held.popleft(), -1)
-            self.seconds = sample.end - self._held[0].start
-            self.filled = self._held[0].start <= begins + SLACK_S
+            while self._samples[0].start < begins - SLACK_S and len(self._samples) > 1:
+                self._accumulate(self._samples.popleft(), -1)
+            self.seconds = sample.end - self._samples[0].start
+            self.filled = self._samples[0].start <= begins + SLACK_S
         counts = self._whole if self._window_s is None else self._window
         found = counts.nearest_ranks(self._percents) if self.ok and self._percents else []
-        self._at = dict(zip(self._percents, found, strict=False))
+        self._percentiles = dict(zip(self._percents, found, strict=False))
         return True
 
-    def _take(self, second: SecondSample, times: int) -> None:
+    def _accumulate(self, second: SecondSample, times: int) -> None:
         """Add (1) or remove (-1) a second."""
         of = self._of
-        part = OperationSample.merged(of.among(second.named)) if isinstance(of, Named) else second.of(kinds_of(of))
+        part = (
+            OperationSample.merged(of.matching_rows(second.named))
+            if isinstance(of, NamedRequests)
+            else second.combined(kinds_of(of))
+        )
         latencies = part.latencies
         self.ok += times * part.ok
         self.failed += times * part.failed
@@ -77,9 +81,9 @@ class Stretch:
         """Return the mean latency in µs."""
         return self._sum / self.ok
 
-    def at(self, percent: float) -> float | None:
+    def percentile(self, percent: float) -> float | None:
         """Return one of the thresholds' percentiles, in µs."""
-        return self._at.get(percent)
+        return self._percentiles.get(percent)
 
 
 class _WindowCounts:
@@ -87,28 +91,28 @@ class _WindowCounts:
 
     def __init__(self) -> None:
         self._counts: dict[int, int] = {}
-        self._classes: dict[int, int] = {}
+        self._buckets: dict[int, int] = {}
 
     def add(self, latencies: Mapping[int, int], times: int = 1) -> None:
         """Count values, or remove them (-1)."""
         # in line: this holds up the load of this process
-        counts, classes = self._counts, self._classes
+        counts, buckets = self._counts, self._buckets
         for took, count in latencies.items():
-            of_class = took >> _CLASS_BITS
-            classes[of_class] = classes.get(of_class, 0) + times * count
+            bucket = took >> _BUCKET_BITS
+            buckets[bucket] = buckets.get(bucket, 0) + times * count
             if left := counts.get(took, 0) + times * count:
                 counts[took] = left
             else:
                 del counts[took]
 
     def nearest_ranks(self, percents: Sequence[float]) -> list[int]:
-        classes = sorted(self._classes)
-        not_greater = list(accumulate(map(self._classes.__getitem__, classes)))
+        buckets = sorted(self._buckets)
+        not_greater = list(accumulate(map(self._buckets.__getitem__, buckets)))
         found = []
         for percent in percents:
             rank = nearest_rank(percent, not_greater[-1])
             at = bisect_left(not_greater, rank)
-            took = classes[at] << _CLASS_BITS
+            took = buckets[at] << _BUCKET_BITS
             rank -= not_greater[at - 1] if at else 0
             while (rank := rank - self._counts.get(took, 0)) > 0:
                 took += 1

@@ -19,22 +19,22 @@ STATE_LABELS = {
     ThresholdState.UNKNOWN: "unknown",
     ThresholdState.OPEN: "not yet",
 }
-_MOST_DIGITS = 9
+_MAX_DIGITS = 9
 
 
-def value_words(value: float, unit: Unit, limit: float | None = None) -> str:
+def format_threshold_value(value: float, unit: Unit, limit: float | None = None) -> str:
     """Format a value with its unit, adding digits if it would otherwise look equal to the limit."""
     if unit is Unit.COUNT:
         return f"{value:,.0f}" if value == int(value) else f"{value:,g}"
-    factor, after = _scale(value, unit)
-    for digits in range(3, _MOST_DIGITS + 1):
-        text = _digits(value / factor, digits)
-        if limit is None or value == limit or _digits(limit / factor, digits) != text:
+    factor, after = _divisor_and_suffix(value, unit)
+    for digits in range(3, _MAX_DIGITS + 1):
+        text = _significant_digits(value / factor, digits)
+        if limit is None or value == limit or _significant_digits(limit / factor, digits) != text:
             break
     return text + after
 
 
-def _scale(value: float, unit: Unit) -> tuple[float, str]:
+def _divisor_and_suffix(value: float, unit: Unit) -> tuple[float, str]:
     if unit is Unit.SHARE:
         return 0.01, " %"
     if unit is Unit.PER_SECOND:
@@ -45,7 +45,7 @@ def _scale(value: float, unit: Unit) -> tuple[float, str]:
     return (1e3 * in_us, " ms") if value >= 1e3 * in_us else (in_us, " us")
 
 
-def _digits(value: float, digits: int) -> str:
+def _significant_digits(value: float, digits: int) -> str:
     if value == 0:
         return "0"
     before = len(str(int(abs(value)))) if abs(value) >= 1 else 0
@@ -53,32 +53,32 @@ def _digits(value: float, digits: int) -> str:
     return text.rstrip("0").rstrip(".") if "." in text and before else text
 
 
-def present_words(threshold: ThresholdResult) -> str:
+def current_value_text(threshold: ThresholdResult) -> str:
     if threshold.value is None:
         return STATE_LABELS[threshold.state]
-    words = value_words(threshold.value, threshold.unit, threshold.limit)
+    words = format_threshold_value(threshold.value, threshold.unit, threshold.limit)
     return f"not yet ({words})" if threshold.state is ThresholdState.OPEN else words
 
 
-def state_words(threshold: ThresholdResult) -> str:
+def threshold_state_text(threshold: ThresholdResult) -> str:
     why = f" ({one_line(threshold.why)})" if threshold.why else ""
-    return f"{'failed at ' * (threshold.state is ThresholdState.BROKEN)}{present_words(threshold)}{why}"
+    return f"{'failed at ' * (threshold.state is ThresholdState.BROKEN)}{current_value_text(threshold)}{why}"
 
 
 def threshold_line(threshold: ThresholdResult) -> str:
-    return f"{GLYPHS[threshold.state]} {one_line(threshold.expression)}: {state_words(threshold)}"
+    return f"{GLYPHS[threshold.state]} {one_line(threshold.expression)}: {threshold_state_text(threshold)}"
 
 
-def failure_words(threshold: ThresholdResult) -> str:
+def threshold_failure_text(threshold: ThresholdResult) -> str:
     name = one_line(threshold.expression)
     if threshold.state is ThresholdState.UNKNOWN:
         return f"threshold {name} is unknown: {one_line(threshold.why)}"
     why = f", {one_line(threshold.why)}" if threshold.why else ""
     ended = ", and ended the run" if threshold.aborted else ""
-    return f"threshold {name} failed: {present_words(threshold)}{why}{ended}"
+    return f"threshold {name} failed: {current_value_text(threshold)}{why}{ended}"
 
 
-def count_words(thresholds: Sequence[ThresholdResult]) -> str:
+def threshold_count_text(thresholds: Sequence[ThresholdResult]) -> str:
     if not thresholds:
         return ""
     whole = len(thresholds)

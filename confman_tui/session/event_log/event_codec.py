@@ -27,21 +27,21 @@ ten times as large."""
 class EventCodec(LineDecoder):
     def __init__(self) -> None:
         super().__init__(EVENT_TYPES.values())
-        self._encode = msgspec.json.Encoder(enc_hook=_plain).encode
+        self._encode = msgspec.json.Encoder(enc_hook=_to_json_type).encode
 
     def encode(self, at: float, event: Event) -> bytes:
         """Return the event's line, without a line break. Raises TypeError for values that JSON can't hold."""
         if isinstance(event, SampleRecorded) and event.sample.latencies:
-            event = replace(event, sample=_classed(event.sample))
+            event = replace(event, sample=_with_bucketed_latencies(event.sample))
         line = (at, type(event).__name__, event)
         try:
             return self._encode(line)
         except UnicodeEncodeError:
             # a node's text may contain lone surrogates (\ud800), which UTF-8 can't encode
-            return self._encode(_whole(msgspec.to_builtins(line, enc_hook=_plain)))
+            return self._encode(_replace_lone_surrogates(msgspec.to_builtins(line, enc_hook=_to_json_type)))
 
 
-def _classed(sample: SecondSample) -> SecondSample:
+def _with_bucketed_latencies(sample: SecondSample) -> SecondSample:
     counts: Counter[int] = Counter()
     held = counts.get
     for value, count in sample.latencies.items():
@@ -51,7 +51,7 @@ def _classed(sample: SecondSample) -> SecondSample:
     return replace(sample, latencies=counts)
 
 
-def _plain(value: Any) -> Any:
+def _to_json_type(value: Any) -> Any:
     if isinstance(value, Path):
         return str(value)
     if isinstance(value, Mapping):
@@ -59,13 +59,13 @@ def _plain(value: Any) -> Any:
     raise TypeError(f"an event holds a {type(value).__name__}, which is no plain value")
 
 
-def _whole(value: Any) -> Any:
+def _replace_lone_surrogates(value: Any) -> Any:
     match value:
         case str():
             return value.encode("utf-8", "replace").decode()
         case dict():
-            return {_whole(key): _whole(held) for key, held in value.items()}
+            return {_replace_lone_surrogates(key): _replace_lone_surrogates(held) for key, held in value.items()}
         case list() | tuple():
-            return [_whole(held) for held in value]
+            return [_replace_lone_surrogates(held) for held in value]
         case _:
             return value

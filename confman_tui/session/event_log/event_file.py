@@ -17,19 +17,19 @@ from typing import BinaryIO
 import msgspec
 
 from confman_tui import __version__
-from confman_tui.results.files.event_lines import FORMAT, GZIP, Header
+from confman_tui.results.files.event_lines import FORMAT_VERSION, GZIP_WBITS, EventLogHeader
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.events import Event
 
-FLUSH_S = 1.0
-MEMBER_FLUSHES = 60
-MOST_WAITING = 200_000
+FLUSH_INTERVAL_S = 1.0
+FLUSHES_PER_GZIP_MEMBER = 60
+MAX_QUEUED_EVENTS = 200_000
 """Events beyond this are dropped and counted when the disk is slow."""
-_LEVEL = 3
+_COMPRESSION_LEVEL = 3
 """Half the time of zlib's default level, for a tenth more bytes."""
-_TOGETHER = 1_000
-_CLOSE_S = 5.0
+_MAX_BATCH_EVENTS = 1_000
+_CLOSE_TIMEOUT_S = 5.0
 
 
 class EventsWriter:
@@ -47,21 +47,21 @@ class EventsWriter:
         self._codec = EventCodec()
         self._waiting: deque[tuple[float, Event]] = deque()
         self._end = threading.Event()
-        header = Header(FORMAT, started, __version__)
+        header = EventLogHeader(FORMAT_VERSION, started, __version__)
         try:
             # unbuffered, so that written data survives the end of this process
             self._file: BinaryIO = path.open("wb", buffering=0)
         except OSError as error:
             raise ResultsError(f"{path} can't be written: {os_error_text(error)}") from error
-        self._member = _new_member()
+        self._member = _new_gzip_member()
         self._flushes = 0
-        self._first: bytes = msgspec.json.encode(header) + b"\n"
-        self._thread = threading.Thread(target=self._work, name="events file", daemon=True)
+        self._unwritten_header: bytes = msgspec.json.encode(header) + b"\n"
+        self._thread = threading.Thread(target=self._flush_until_closed, name="events file", daemon=True)
         self._thread.start()
 
     def write(self, at: float, event: Event) -> None:
         """Record an event emitted at ``at``. From any thread, but one at a time; never fails."""
-        if self.error or self._end.is_set() or len(self._waiting) >= MOST_WAITING:
+        if self.error or self._end.is_set() or len(self._waiting) >= MAX_QUEUED_EVENTS:
             self.lost += 1
             return
         self._waiting.append((at, event))
@@ -71,19 +71,19 @@ class EventsWriter:
         self._end.set()
         left = -1
         while self._thread.is_alive() and left != (left := len(self._waiting)):
-            self._thread.join(_CLOSE_S)
+            self._thread.join(_CLOSE_TIMEOUT_S)
 
-    def _work(self) -> None:
+    def _flush_until_closed(self) -> None:
         ended = False
         while not ended:
-            ended = self._end.wait(FLUSH_S)
+            ended = self._end.wait(FLUSH_INTERVAL_S)
             while not self.error:
-                last = ended and len(self._waiting) <= _TOGETHER
+                last = ended and len(self._waiting) <= _MAX_BATCH_EVENTS
                 try:
                     self._flush(last)
                 except OSError as error:
                     self._fail(error)
-                if last or len(self._waiting) < _TOGETHER:
+                if last or len(self._waiting) < _MAX_BATCH_EVENTS:
                     break
         try:
             self._file.close()
@@ -91,15 +91,15 @@ class EventsWriter:
             self._fail(error)
 
     def _flush(self, ended: bool) -> None:
-        plain = self._first + b"".join(self._lines())
-        self._first = b""
+        plain = self._unwritten_header + b"".join(self._lines())
+        self._unwritten_header = b""
         if not plain and not ended:
             return
         packed = self._member.compress(plain)
         self._flushes += 1
-        if ended or self._flushes >= MEMBER_FLUSHES:
+        if ended or self._flushes >= FLUSHES_PER_GZIP_MEMBER:
             packed += self._member.flush(zlib.Z_FINISH)
-            self._member, self._flushes = _new_member(), 0
+            self._member, self._flushes = _new_gzip_member(), 0
         else:
             packed += self._member.flush(zlib.Z_SYNC_FLUSH)
         _write_all(self._file, packed)
@@ -107,7 +107,7 @@ class EventsWriter:
             os.fsync(self._file.fileno())
 
     def _lines(self) -> Iterator[bytes]:
-        for _ in range(min(len(self._waiting), _TOGETHER)):
+        for _ in range(min(len(self._waiting), _MAX_BATCH_EVENTS)):
             at, event = self._waiting.popleft()
             try:
                 yield self._codec.encode(at, event)
@@ -124,8 +124,8 @@ class EventsWriter:
             self._on_error(self.error)
 
 
-def _new_member() -> zlib._Compress:
-    return zlib.compressobj(_LEVEL, zlib.DEFLATED, GZIP)
+def _new_gzip_member() -> zlib._Compress:
+    return zlib.compressobj(_COMPRESSION_LEVEL, zlib.DEFLATED, GZIP_WBITS)
 
 
 def _write_all(file: BinaryIO, data: bytes) -> None:

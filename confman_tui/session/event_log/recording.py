@@ -19,11 +19,11 @@ from confman_tui.session.events import (
     WatchModeChanged,
 )
 
-AFTERMATH_S = 5.0
+RECORD_AFTER_END_S = 5.0
 """Long enough to include the recovery from an election near the run's end."""
 
 
-CALM_EVERY_S = 30.0
+UNCHANGED_GAUGE_INTERVAL_S = 30.0
 
 
 class StateEvents:
@@ -35,7 +35,7 @@ class StateEvents:
     def __init__(self) -> None:
         self._latest: dict[type, Event] = {}
 
-    def take(self, event: Event) -> None:
+    def update(self, event: Event) -> None:
         if isinstance(event, self._KINDS):
             self._latest[type(event)] = event
 
@@ -43,17 +43,17 @@ class StateEvents:
         return (self._latest[kind] for kind in self._KINDS if kind in self._latest)
 
 
-class Sparse:
+class WatchEventFilter:
     """Thins out the events of ``watch`` to keep a week small: every change, but few unchanged gauges."""
 
     def __init__(self) -> None:
-        self._alert = True
-        self._kept: dict[str, float] = {}
+        self._fast_polling = True
+        self._last_saved_at: dict[str, float] = {}
 
-    def keeps(self, at: float, event: Event) -> bool:
+    def should_save(self, at: float, event: Event) -> bool:
         match event:
             case WatchModeChanged(alert):
-                self._alert = alert
+                self._fast_polling = alert
                 return True
             case GeneratorWatched():
                 return False
@@ -61,15 +61,15 @@ class Sparse:
                 return self._is_due("view", at)
             case HealthChanged(news=False):
                 return self._is_due("health", at)
-            case MetricsScraped(scrape) if not self._alert:
+            case MetricsScraped(scrape) if not self._fast_polling:
                 return self._is_due(scrape.node, at)
             case _:
                 return True
 
     def _is_due(self, what: str, at: float) -> bool:
-        due = at - self._kept.get(what, 0.0) >= CALM_EVERY_S
+        due = at - self._last_saved_at.get(what, 0.0) >= UNCHANGED_GAUGE_INTERVAL_S
         if due:
-            self._kept[what] = at
+            self._last_saved_at[what] = at
         return due
 
 
@@ -81,31 +81,31 @@ class Recording:
         folder: RunFolder,
         at: float,
         before: Iterable[Event],
-        complain: Callable[[str], None],
+        on_error: Callable[[str], None],
         *,
         sparse: bool = False,
     ) -> None:
         """Start with the state events in ``before``. ``on_error`` is called on any thread if events can't be written.
         ``sparse`` applies `WatchEventFilter`."""
         self.folder = folder
-        self._sparse = Sparse() if sparse else None
+        self._sparse = WatchEventFilter() if sparse else None
         self._ends: float | None = None
         self._events: EventsWriter | None = None
         try:
-            self._events = EventsWriter(folder.path / EVENTS, at, on_error=complain)
+            self._events = EventsWriter(folder.path / EVENTS, at, on_error=on_error)
         except ResultsError as error:
-            complain(str(error))
+            on_error(str(error))
         for event in before:
             self.write(at, event)
 
     def write(self, at: float, event: Event) -> None:
-        if self._events is not None and (self._sparse is None or self._sparse.keeps(at, event)):
+        if self._events is not None and (self._sparse is None or self._sparse.should_save(at, event)):
             self._events.write(at, event)
 
     def end_soon(self, at: float) -> None:
         """Note the run's end; events are still recorded for some seconds. Only the first call counts."""
         if self._ends is None:
-            self._ends = at + AFTERMATH_S
+            self._ends = at + RECORD_AFTER_END_S
 
     def is_over(self, at: float) -> bool:
         return self._ends is not None and at >= self._ends

@@ -17,13 +17,13 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.session.event_log.event_codec import EventLineError
-from confman_tui.session.event_log.event_reader import EventLine, EventsReader
+from confman_tui.session.event_log.event_reader import EventsReader, RawEventLine
 from confman_tui.session.events import Event, Level, NoticeGiven, Sink
 
 SPEEDS = (0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0)
 """Seconds of the recording per second."""
-REFUSED = "This is a replay: it is not connected to a cluster."
-LONGEST_IDLE_S = 86_400.0
+REFUSAL_TEXT = "This is a replay: it is not connected to a cluster."
+MAX_EVENT_GAP_S = 86_400.0
 """A longer gap between two events means that a timestamp is damaged."""
 
 
@@ -33,10 +33,10 @@ class RecordedEvents:
     def __init__(self, path: Path) -> None:
         """Read the file. Raises ResultsError if it is unreadable or has no events."""
         self._reader = EventsReader(path)
-        self._lines: list[EventLine] = []
+        self._lines: list[RawEventLine] = []
         self._times = array("d")
         for line in self._reader.lines():
-            if self._times and line.at - self._times[-1] > LONGEST_IDLE_S:
+            if self._times and line.at - self._times[-1] > MAX_EVENT_GAP_S:
                 self._reader.damaged += 1
                 continue
             self._lines.append(line)
@@ -85,7 +85,7 @@ class RecordedEvents:
         """Count an unreadable or invalid event, and skip it from now on."""
         if number not in self._failed:
             self._failed.add(number)
-            self._reader.count(error)
+            self._reader.count_error(error)
 
 
 class ReplayClock:
@@ -144,48 +144,48 @@ class ReplaySession:
     def __init__(self, recording: RecordedEvents, clock: ReplayClock) -> None:
         self.recording = recording
         self.clock = clock
-        self._given = 0
+        self._next_index = 0
         self._sink: Sink | None = None
 
     def due(self) -> Iterator[tuple[float, Event]]:
         """Yield (time, event) for the events that the clock has reached since the last call."""
-        first, self._given = self._given, max(self._given, self.recording.count_until(self.clock()))
-        return self.recording.events(first, self._given)
+        first, self._next_index = self._next_index, max(self._next_index, self.recording.count_until(self.clock()))
+        return self.recording.events(first, self._next_index)
 
     def seek(self, at: float) -> int:
         """Jump to this time, so that only later events are due. Returns the number of earlier events."""
         self.clock.seek(at)
-        self._given = self.recording.count_until(self.clock())
-        return self._given
+        self._next_index = self.recording.count_until(self.clock())
+        return self._next_index
 
     def _refuse(self, *_: object, **__: object) -> None:
         if self._sink is not None:
-            self._sink(NoticeGiven(Level.WARNING, REFUSED, self.clock()))
+            self._sink(NoticeGiven(Level.WARNING, REFUSAL_TEXT, self.clock()))
 
     # -- commands of the TUI
 
     run_scenarios = stop = choose_tier = override = change_rate = vary = set_routing = sweep = find_capacity = (
-        put_back
+        reset_data
     ) = _refuse
-    seed_after_all = remove_leftovers = retry = start_demo = cause_fault = revive = drill = compare_data = _refuse
+    confirm_seeding = remove_leftovers = retry = start_demo = cause_fault = revive = drill = compare_data = _refuse
 
     def start(self, sink: Sink) -> None:
         """Send refusal notices to ``sink``; the app fetches recorded events with `due`."""
         self._sink = sink
 
-    def note_screen_lag(self, seconds: float) -> None:
+    def report_tui_lag(self, seconds: float) -> None:
         """Ignored: nothing is measured."""
 
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
-        raise FaultRefusedError(REFUSED)
+        raise FaultRefusedError(REFUSAL_TEXT)
 
     def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
-        raise FaultRefusedError(REFUSED)
+        raise FaultRefusedError(REFUSAL_TEXT)
 
     def quit(self) -> None:
         """Nothing runs."""
 
-    def leave_behind(self) -> str:
+    def leftover_data_text(self) -> str:
         return ""
 
     def join(self, timeout_s: float) -> bool:

@@ -9,16 +9,16 @@ from dataclasses import replace
 from typing import Protocol
 
 from confman_tui.checks.recorder import HistoryRecorder
-from confman_tui.clients.api import NotConfmanError
+from confman_tui.clients.api import UnknownSystemError
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.node_names import short_names
-from confman_tui.cluster.downtime.gaps import Drained
+from confman_tui.cluster.downtime.gaps import WriteActivity
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth
-from confman_tui.cluster.member_changes import changes
+from confman_tui.cluster.member_changes import membership_changes
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.metrics.history import MetricsHistory
-from confman_tui.cluster.states import STATE_WORDS, ClusterView, Fact, NodeState, Poll, PollKind
+from confman_tui.cluster.states import STATE_TEXT, ClusterView, Fact, NodeState, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.cluster.watch_mode import WatchUse
 from confman_tui.core.clock import Clock, now
@@ -43,16 +43,16 @@ from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.signs import signs_of
 
-DRAIN_S = 0.2
+DRAIN_INTERVAL_S = 0.2
 """How often the write stream is drained during fast polling and outside runs."""
-CALM_DRAIN_S = 0.5
+QUIET_RUN_DRAIN_INTERVAL_S = 0.5
 """Longer in a run without trouble, where each wake-up of this loop delays a request."""
-GAUGE_S = 1.0
-ALERT_WITHIN_S = 0.3
+UNCHANGED_VIEW_INTERVAL_S = 1.0
+FAST_POLLING_WAIT_S = 0.3
 """The longest delay of a fault while fast polling starts, so that the state before it is known precisely."""
 SETTLE_WITHIN_S = 8.0
 """Enough for two checks to time out, or for an applied index to stand still for too long."""
-LAG_S, CALM_LAG_S = 0.25, 0.5
+LAG_TIMER_S, QUIET_RUN_LAG_TIMER_S = 0.25, 0.5
 
 
 class ChangeListener(Protocol):
@@ -65,7 +65,7 @@ class ChangeListener(Protocol):
     def on_poll(self, poll: Poll) -> None:
         """Handle a poll, after all its changes were reported."""
 
-    def on_writes(self, drained: Drained) -> None:
+    def on_writes(self, drained: WriteActivity) -> None:
         """Handle newly drained writes; called several times a second."""
 
 
@@ -74,7 +74,7 @@ class Monitor:
 
     listener: ChangeListener
     """Set before `start`."""
-    booking = False
+    recording_writes = False
     """Whether the probe's writes have their own keys and are recorded."""
     open_window: WriteWindow | None = None
     """The current write downtime, if any."""
@@ -86,14 +86,14 @@ class Monitor:
     register_listeners: list[Callable[[Operation], None]]
     """Called with each finished operation on a register; must return at once."""
     _worst_lag_s = 0.0
-    _stood_still = (0.0, 0.0)
+    _last_freeze = (0.0, 0.0)
     """Start and end of the last noticeable freeze of this process."""
     _view_emitted_at = 0.0
     _loop: asyncio.AbstractEventLoop | None = None
     _untrusted: dict[str, str]
     """Nodes whose certificate is not accepted, with the reason."""
-    _lacking = ""
-    _alerted: asyncio.Event
+    _local_limit_text = ""
+    _fast_polling_began: asyncio.Event
 
     def __init__(
         self,
@@ -110,7 +110,7 @@ class Monitor:
         self._clock = clock
         self.machine = ViewMachine(options.membership or options.nodes)
         write_times = SharedWriteTimes()
-        self.book = HistoryRecorder(write_times, self._on_load_trouble)
+        self.recorder = HistoryRecorder(write_times, self._on_load_trouble)
         self.pace = options.pace
         self.metrics = MetricsHistory()
         system = SYSTEMS[options.access.system]
@@ -118,11 +118,11 @@ class Monitor:
         self.health = HealthMonitor(self.facts.limits, emit, checks=signs_of(system) is not None, links=links)
         self.observer = Observer(
             options,
-            self.book,
+            self.recorder,
             write_times,
             self._on_poll,
             on_trouble=self._on_observer_trouble,
-            on_mode=self._on_mode,
+            on_mode=self._on_polling_mode,
             clock=clock,
             on_register=self._on_register,
             on_scrape=self._on_scrape,
@@ -132,7 +132,7 @@ class Monitor:
         self._untrusted = {}
         self._tasks: list[asyncio.Task[None]] = []
         self._changed = asyncio.Event()
-        self._alerted = asyncio.Event()
+        self._fast_polling_began = asyncio.Event()
 
     # -- start and stop
 
@@ -154,13 +154,13 @@ class Monitor:
 
     # -- polling speed
 
-    async def watch_closely(self, reason: str) -> None:
+    async def start_fast_polling(self, reason: str) -> None:
         """Start fast polling before a fault; returns once each node was polled again, or after 0.3 s."""
         before = self.observer.polls
-        self.observer.sign(reason)
+        self.observer.poll_faster(reason)
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(ALERT_WITHIN_S):
-                while not (self.observer.alert and self.observer.polls >= before + len(self.nodes)):
+            async with asyncio.timeout(FAST_POLLING_WAIT_S):
+                while not (self.observer.polling_fast and self.observer.polls >= before + len(self.nodes)):
                     self._changed.clear()
                     await self._changed.wait()
 
@@ -169,14 +169,14 @@ class Monitor:
         loop = self._loop
         if loop is not None:
             with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(self.observer.sign, reason)
+                loop.call_soon_threadsafe(self.observer.poll_faster, reason)
 
     def _on_observer_trouble(self, text: str) -> None:
         self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
 
-    def _on_mode(self, alert: bool, at: float, reason: str) -> None:
+    def _on_polling_mode(self, alert: bool, at: float, reason: str) -> None:
         if alert:
-            self._alerted.set()
+            self._fast_polling_began.set()
         self._emit(WatchModeChanged(alert, at, reason, self.pace))
 
     def _on_scrape(self, scrape: NodeScrape) -> None:
@@ -184,10 +184,12 @@ class Monitor:
         self.health.tracker.take_scrape(scrape)
         self._emit(MetricsScraped(scrape))
 
-    def watch_use(self) -> WatchUse:
+    def polling_load(self) -> WatchUse:
         """Return the polling intervals and the load that monitoring has put on the cluster so far."""
         observer = self.observer
-        return WatchUse(self.pace, observer.polls, observer.probe_writes, observer.alert_seconds(), observer.scrapes)
+        return WatchUse(
+            self.pace, observer.polls, observer.probe_writes, observer.fast_polling_seconds(), observer.scrapes
+        )
 
     # -- what is known
 
@@ -206,22 +208,24 @@ class Monitor:
 
     def live(self) -> tuple[str, ...]:
         """Return the responding nodes, or all nodes if none responds, so that a recovery is noticed."""
-        return self.answering() or self.nodes
+        return self.responding() or self.nodes
 
-    def answering(self) -> tuple[str, ...]:
+    def responding(self) -> tuple[str, ...]:
         """Return the nodes whose last response was valid. Thread-safe."""
-        return self.view.answering
+        return self.view.responding
 
     def describe(self) -> str:
         """Describe the cluster's state in one line, for a user who waits for a leader."""
         view = self.view
         parts = []
         for node in view.nodes:
-            word = STATE_WORDS[node.state]
+            word = STATE_TEXT[node.state]
             parts.append(f"{self.names[node.node]} {word}{' (' + node.detail + ')' if node.detail else ''}")
         term = f"term {view.term}; " if view.term is not None else ""
-        stranger = f"; leader {view.stranger} is not among --nodes" if view.stranger is not None else ""
-        lacking = f"{self._lacking}; " if self._lacking else ""
+        stranger = (
+            f"; leader {view.unconfigured_leader} is not among --nodes" if view.unconfigured_leader is not None else ""
+        )
+        lacking = f"{self._local_limit_text}; " if self._local_limit_text else ""
         slow = "; --poll-timeout gives slow nodes more time" * all(one.state is NodeState.SILENT for one in view.nodes)
         return f"{lacking}{term}{', '.join(parts)}{stranger}{slow}"
 
@@ -237,11 +241,11 @@ class Monitor:
         return True
 
     @property
-    def alert(self) -> bool:
-        return self.observer.alert
+    def fast_polling(self) -> bool:
+        return self.observer.polling_fast
 
-    async def wait_until_calm(self, deadline_s: float, stopped: Callable[[], bool]) -> None:
-        await self.wait_for(lambda view: not self.alert or stopped(), deadline_s)
+    async def wait_for_normal_polling(self, deadline_s: float, stopped: Callable[[], bool]) -> None:
+        await self.wait_for(lambda view: not self.fast_polling or stopped(), deadline_s)
 
     async def wait_all_polled(self, deadline_s: float) -> None:
         await self.wait_for(lambda view: all(node.state is not NodeState.UNKNOWN for node in view.nodes), deadline_s)
@@ -252,35 +256,35 @@ class Monitor:
 
         def is_settled(view: ClusterView) -> bool:
             settled = self.health.tracker.assess(view).settled
-            if not settled and view.at - began > GAUGE_S:
-                self.observer.sign("evidence about a member is outstanding")
+            if not settled and view.at - began > UNCHANGED_VIEW_INTERVAL_S:
+                self.observer.poll_faster("evidence about a member is outstanding")
             return settled or stopped()
 
         await self.wait_for(is_settled, SETTLE_WITHIN_S + 3 * self.pace.poll_timeout_s)
         return self.health.refresh(self.view)
 
-    def refuse_foreign(self) -> None:
+    def reject_wrong_nodes(self) -> None:
         """Raise ClusterError if a node's certificate is not accepted, or the node is not the expected system."""
         for url, why in self._untrusted.items():
             raise ClusterError(f"no connection to {url}: {why}")
         for node in self.view.nodes:
             if node.state is NodeState.NOT_CONFMAN:
-                raise NotConfmanError(f"{node.node} is not a {self.facts.title} node: it {node.detail}")
+                raise UnknownSystemError(f"{node.node} is not a {self.facts.title} node: it {node.detail}")
 
-    def start_booking(self) -> None:
+    def start_recording(self) -> None:
         """Start recording writes, including the probe's, for a run that will be verified."""
         self.windows = []
-        self._book(True)
+        self._set_recording(True)
         self.observer.scrape_all()
 
-    def stop_booking(self) -> OperationLog:
+    def stop_recording(self) -> OperationLog:
         """Stop recording and return the recorded writes. The probe goes on, but overwrites a single key."""
-        return self._book(False)
+        return self._set_recording(False)
 
-    def _book(self, booking: bool) -> OperationLog:
-        self.booking = booking
-        self.observer.book(booking)
-        return self.book.take_log()
+    def _set_recording(self, recording: bool) -> OperationLog:
+        self.recording_writes = recording
+        self.observer.set_write_logging(recording)
+        return self.recorder.take_log()
 
     # -- what comes in
 
@@ -292,22 +296,22 @@ class Monitor:
         assert read.membership is not None
         before, self.machine.membership = self.membership, read.membership
         self.names.update(short_names(self.nodes))
-        for fact in changes(before, self.membership, read.at, read.uncertainty_s):
+        for fact in membership_changes(before, self.membership, read.at, read.uncertainty_s):
             self._emit(FactObserved(fact))
             self.listener.on_fact(fact)
 
     def _on_poll(self, poll: Poll) -> None:
-        lacking, self._lacking = self._lacking, poll.detail if poll.kind is PollKind.NOT_SENT else ""
-        if self._lacking:
-            if self._lacking != lacking:
-                self._on_observer_trouble(f"the nodes can't be polled; {self._lacking}")
+        lacking, self._local_limit_text = self._local_limit_text, poll.detail if poll.kind is PollKind.NOT_SENT else ""
+        if self._local_limit_text:
+            if self._local_limit_text != lacking:
+                self._on_observer_trouble(f"the nodes can't be polled; {self._local_limit_text}")
             return
         if poll.kind is PollKind.UNTRUSTED:
             self._untrusted[poll.node] = poll.detail
         elif self._untrusted:
             self._untrusted.pop(poll.node, None)
         facts = self.machine.apply(poll)
-        self.book.stream.evidence.polled(poll.sent, poll.answered, poll.node, poll.role == "leader")
+        self.recorder.stream.evidence.polled(poll.sent, poll.answered, poll.node, poll.role == "leader")
         view = self.view
         # The engine's targets come first: writers must move before the change is shown.
         self._on_view(view)
@@ -316,48 +320,52 @@ class Monitor:
             self._emit(FactObserved(fact))
             self.listener.on_fact(fact)
         self.listener.on_poll(poll)
-        if self.machine.changed or view.at - self._view_emitted_at >= GAUGE_S:
+        if self.machine.changed or view.at - self._view_emitted_at >= UNCHANGED_VIEW_INTERVAL_S:
             self._view_emitted_at = view.at
             self._emit(ClusterChanged(view, self.loop_lag_s, news=self.machine.changed))
-        self.health.on_poll(poll, view, view_changed=self.machine.changed, under_load=self._is_calm_run())
+        self.health.on_poll(poll, view, view_changed=self.machine.changed, under_load=self._is_run_without_trouble())
         self._changed.set()
 
     def drain(self) -> None:
         """Drain the stream of writes and emit the results."""
-        drained = self.book.drain(self._clock())
-        self.health.tracker.take_successes({node: sent for node, (sent, _) in self.book.stream.latest.items()})
+        drained = self.recorder.drain(self._clock())
+        self.health.tracker.take_successes(
+            {node: sent for node, (sent, _) in self.recorder.stream.latest_write_by_node.items()}
+        )
         was_open = self.open_window
         self.open_window = drained.open_window
         if drained.counts or drained.open_window is not None or was_open is not None:
             self._emit(WritesAcknowledged(drained.counts, drained.at, drained.open_window))
         for window in drained.closed:
             self.windows.append(window)
-            still_s = min(self._stood_still[1], window.end or drained.at) - max(self._stood_still[0], window.start)
+            still_s = min(self._last_freeze[1], window.end or drained.at) - max(self._last_freeze[0], window.start)
             self._emit(WindowClosed(replace(window, stood_still_s=max(still_s, 0.0))))
         self.listener.on_writes(drained)
 
-    def _is_calm_run(self) -> bool:
-        return self.booking and not self.observer.alert and self.open_window is None
+    def _is_run_without_trouble(self) -> bool:
+        return self.recording_writes and not self.observer.polling_fast and self.open_window is None
 
     async def _drain_forever(self) -> None:
         while True:
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(CALM_DRAIN_S if self._is_calm_run() else DRAIN_S):
-                    await self._alerted.wait()
-                    self._alerted.clear()
+                async with asyncio.timeout(
+                    QUIET_RUN_DRAIN_INTERVAL_S if self._is_run_without_trouble() else DRAIN_INTERVAL_S
+                ):
+                    await self._fast_polling_began.wait()
+                    self._fast_polling_began.clear()
             self.drain()
 
     async def _measure_lag(self) -> None:
         loop = asyncio.get_running_loop()
         while True:
-            wait_s = CALM_LAG_S if self._is_calm_run() else LAG_S
+            wait_s = QUIET_RUN_LAG_TIMER_S if self._is_run_without_trouble() else LAG_TIMER_S
             due = loop.time() + wait_s
             await asyncio.sleep(wait_s)
             self.loop_lag_s = max(0.0, loop.time() - due)
             self._worst_lag_s = max(self._worst_lag_s, self.loop_lag_s)
-            if self.loop_lag_s > LAG_S:
-                self._stood_still = (self._clock() - self.loop_lag_s, self._clock())
+            if self.loop_lag_s > LAG_TIMER_S:
+                self._last_freeze = (self._clock() - self.loop_lag_s, self._clock())
 
-    def take_loop_lag(self) -> float:
+    def pop_max_loop_lag_s(self) -> float:
         worst, self._worst_lag_s = self._worst_lag_s, 0.0
         return worst

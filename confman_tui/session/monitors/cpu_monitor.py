@@ -19,7 +19,7 @@ import psutil
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.faults.local_nodes import local_nodes, processes_of
-from confman_tui.load.cpu_wait import waited_s
+from confman_tui.load.cpu_wait import run_queue_wait_s
 from confman_tui.load.saturation import GeneratorSample
 from confman_tui.session.events import GeneratorWatched, Sink
 
@@ -28,13 +28,13 @@ _Key = TypeVar("_Key", int, str)
 PERIOD_S = 1.0
 LEAD_S = 0.03
 """A reading is taken this long before the end of the run's second, so that it is ready when the sample comes."""
-LEAST_WAIT_S = 0.25
-CHILDREN_EVERY_S = 5.0
-LEAST_SEARCH_S, MOST_SEARCH_S = 3.0, 60.0
+MIN_READING_INTERVAL_S = 0.25
+CHILD_SEARCH_INTERVAL_S = 5.0
+MIN_NODE_SEARCH_INTERVAL_S, MAX_NODE_SEARCH_INTERVAL_S = 3.0, 60.0
 """The interval doubles after each failed search for a node's process."""
-PREPARE_S = 0.5
+SEARCH_TIMEOUT_S = 0.5
 """How long a run waits for a process search, which may hang on DNS."""
-SCREEN_LAG_EVERY_S = 1.5
+MAX_TUI_SILENCE_S = 1.5
 """The TUI reports its lag about once a second; a longer silence than this also counts as lag."""
 
 
@@ -83,9 +83,9 @@ class CpuMeter:
         self._pid = os.getpid()
         self._children: dict[int, psutil.Process] = {}
         self._children_at = -math.inf
-        self._of_node: dict[str, psutil.Process] = {}
+        self._node_processes: dict[str, psutil.Process] = {}
         self._search_at = -math.inf
-        self._search_s = LEAST_SEARCH_S
+        self._search_s = MIN_NODE_SEARCH_INTERVAL_S
         self._at: float | None = None
         self._machine: tuple[float, float] | None = None
         self._wait: tuple[int, float] | None = None
@@ -97,29 +97,29 @@ class CpuMeter:
         """Return the CPU use since the last call; the first call only takes the starting values."""
         at = self._monotonic()
         self._find_nodes(at)
-        if at - self._children_at >= CHILDREN_EVERY_S:
+        if at - self._children_at >= CHILD_SEARCH_INTERVAL_S:
             self._children_at = at
             self._find_children()
         seconds = at - self._at if self._at is not None else 0.0
         self._at = at
-        machine, wait = self._read_machine(), self._read_wait(seconds)
+        machine, wait = self._read_machine(), self._read_run_queue_share(seconds)
         spent: dict[int, float] = {self._pid: time.process_time()}
-        _read_all(self._children, spent)
-        _read_all(self._of_node, spent)
+        _collect_cpu_times(self._children, spent)
+        _collect_cpu_times(self._node_processes, spent)
         before, self._before = self._before, spent
         used = {pid: max(0.0, cpu - before[pid]) for pid, cpu in spent.items() if pid in before}
         if seconds <= 0:
             return CpuReading(0.0, None, None, {})
-        of_nodes = {node: used[p.pid] / seconds for node, p in self._of_node.items() if p.pid in used}
+        of_nodes = {node: used[p.pid] / seconds for node, p in self._node_processes.items() if p.pid in used}
         ours = sum(used[pid] for pid in (self._pid, *self._children) if pid in used)
         return CpuReading(seconds, machine, ours / seconds, of_nodes, wait)
 
-    def _read_wait(self, seconds: float) -> float | None:
+    def _read_run_queue_share(self, seconds: float) -> float | None:
         thread = self._load_thread()
         before, self._wait = self._wait, None
         if thread is None:
             return None
-        wait = waited_s(thread)
+        wait = run_queue_wait_s(thread)
         if wait is None:
             return None
         self._wait = (thread, wait)
@@ -140,13 +140,13 @@ class CpuMeter:
             return None
         return min(1.0, max(0.0, (busy - before[1]) / (whole - before[0])))
 
-    def look_again(self) -> None:
+    def rescan_children(self) -> None:
         """Search for this program's child processes at the next reading. Thread-safe."""
         self._children_at = -math.inf
 
     def _find_children(self) -> None:
         with suppress(psutil.Error, OSError):
-            nodes = {process.pid for process in self._of_node.values()}
+            nodes = {process.pid for process in self._node_processes.values()}
             found = {
                 each.pid: each for each in psutil.Process(self._pid).children(recursive=True) if each.pid not in nodes
             }
@@ -156,28 +156,28 @@ class CpuMeter:
         if self._own_pids is not None:
             pids = self._own_pids()
             for node, pid in pids.items():
-                if node not in self._of_node or self._of_node[node].pid != pid:
-                    self._of_node.pop(node, None)
+                if node not in self._node_processes or self._node_processes[node].pid != pid:
+                    self._node_processes.pop(node, None)
                     with suppress(psutil.Error):
-                        self._of_node[node] = psutil.Process(pid)
-            for node in set(self._of_node) - set(pids):
-                del self._of_node[node]
+                        self._node_processes[node] = psutil.Process(pid)
+            for node in set(self._node_processes) - set(pids):
+                del self._node_processes[node]
             for pid in pids.values():
                 self._children.pop(pid, None)
             return
         if self._local is None:
             self._local = local_nodes(self._nodes)
         answering = self._answering()
-        missing = [node for node in self._local if node in answering and node not in self._of_node]
+        missing = [node for node in self._local if node in answering and node not in self._node_processes]
         if not missing:
-            self._search_s = LEAST_SEARCH_S
+            self._search_s = MIN_NODE_SEARCH_INTERVAL_S
         elif at - self._search_at >= self._search_s:
             self._search_at = at
-            self._search_s = min(MOST_SEARCH_S, 2 * self._search_s)
-            self._of_node.update(processes_of(missing))
+            self._search_s = min(MAX_NODE_SEARCH_INTERVAL_S, 2 * self._search_s)
+            self._node_processes.update(processes_of(missing))
 
 
-def _read_all(processes: dict[_Key, psutil.Process], spent: dict[int, float]) -> None:
+def _collect_cpu_times(processes: dict[_Key, psutil.Process], spent: dict[int, float]) -> None:
     """Add the CPU seconds of these processes to ``spent``, by pid, and forget processes that are gone."""
     for key, process in list(processes.items()):
         cpu = _cpu_s(process)
@@ -199,7 +199,7 @@ def _cpu_s(process: psutil.Process) -> float | None:
     return float(times.user + times.system)
 
 
-class GeneratorWatch:
+class GeneratorMonitor:
     """Emits the load generator's CPU use and event-loop lag every second. Used on the session's loop."""
 
     def __init__(self, meter: CpuMeter, loop_lag: Callable[[], float], emit: Sink, *, clock: Clock = now) -> None:
@@ -210,7 +210,7 @@ class GeneratorWatch:
         self._emit = emit
         self._clock = clock
         self._phase = 0.0
-        self._screen: tuple[float, float] | None = None
+        self._last_tui_report: tuple[float, float] | None = None
         self._wake = asyncio.Event()
         self._has_read = asyncio.Event()
         self._task: asyncio.Task[None] | None = None
@@ -225,17 +225,17 @@ class GeneratorWatch:
             task.cancel()
             await asyncio.gather(task, return_exceptions=True)
 
-    def note_screen_lag(self, seconds: float) -> None:
+    def report_tui_lag(self, seconds: float) -> None:
         """Record the TUI's event-loop lag. Thread-safe; called about once a second."""
-        self._screen = (self._clock(), seconds)
+        self._last_tui_report = (self._clock(), seconds)
 
     async def prepare_run(self) -> None:
         """Search for new processes now: beside a run's first requests, that would add to their latency."""
-        self._meter.look_again()
+        self._meter.rescan_children()
         self._has_read.clear()
         self._wake.set()
         with suppress(TimeoutError):
-            async with asyncio.timeout(PREPARE_S):
+            async with asyncio.timeout(SEARCH_TIMEOUT_S):
                 await self._has_read.wait()
 
     def begin_run(self) -> None:
@@ -253,14 +253,14 @@ class GeneratorWatch:
             wait = PERIOD_S - (self._clock() - self._phase) % PERIOD_S
             # a timer may fire slightly early, and shares of such a short time would be meaningless
             with suppress(TimeoutError):
-                async with asyncio.timeout(wait if wait >= LEAST_WAIT_S else wait + PERIOD_S):
+                async with asyncio.timeout(wait if wait >= MIN_READING_INTERVAL_S else wait + PERIOD_S):
                     await self._wake.wait()
             self._wake.clear()
             reading = await asyncio.to_thread(self._meter.read)
             if not self._wake.is_set():
                 self._has_read.set()
             loop_lag, at = self._loop_lag(), self._clock()
-            if reading.seconds < LEAST_WAIT_S:
+            if reading.seconds < MIN_READING_INTERVAL_S:
                 continue
             self.latest = GeneratorSample(
                 at=at,
@@ -268,16 +268,16 @@ class GeneratorWatch:
                 machine_cpu=reading.machine,
                 program_cpu=reading.program,
                 conductor_lag_s=loop_lag,
-                screen_lag_s=self._screen_lag(at),
+                screen_lag_s=self._tui_lag_s(at),
                 engine_wait=reading.load_wait,
                 node_cpu=reading.nodes,
                 others_cpu=reading.others,
             )
             self._emit(GeneratorWatched(self.latest))
 
-    def _screen_lag(self, at: float) -> float | None:
-        if self._screen is None:
+    def _tui_lag_s(self, at: float) -> float | None:
+        if self._last_tui_report is None:
             return None
-        noted_at, seconds = self._screen
-        silent = at - noted_at - SCREEN_LAG_EVERY_S
+        noted_at, seconds = self._last_tui_report
+        silent = at - noted_at - MAX_TUI_SILENCE_S
         return max(seconds, silent, 0.0)

@@ -10,7 +10,7 @@ from confman_tui.cluster.election_cause import LOOK_BACK_S
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 
-GIVEN_UP_S = 15.0
+METRICS_TIMEOUT_S = 15.0
 """Metrics still missing this long after an election won't come: three scrapes at the normal interval."""
 
 
@@ -22,13 +22,13 @@ class ElectionStrain:
         self._waiting: dict[float, Election] = {}
         """The elections for which the old leader's metrics are still missing, by origin."""
 
-    def explained(self, election: Election) -> Election:
+    def with_strain_evidence(self, election: Election) -> Election:
         """Return the election, with the leaders' strain added if it is spurious and the metrics have arrived."""
         if election.cause is not ElectionCause.SPURIOUS or election.old_leader is None:
             return election
         self._waiting.pop(election.origin, None)
         known_until = self._metrics.known_until(election.old_leader)
-        if known_until is None or known_until < _stood(election):
+        if known_until is None or known_until < _term_advanced_at(election):
             self._waiting[election.origin] = election
             return election
         # one that was elected again is the old leader, and named once
@@ -36,38 +36,38 @@ class ElectionStrain:
         found = [
             words
             for node in dict.fromkeys((election.old_leader, election.new_leader))
-            if node is not None and (words := self._words(node, names[node], _stood(election)))
+            if node is not None and (words := self._strain_text(node, names[node], _term_advanced_at(election)))
         ]
         return replace(election, evidence="; ".join([election.evidence, *found]))
 
-    def late(self, now: float) -> tuple[Election, ...]:
+    def pop_newly_explained(self, now: float) -> tuple[Election, ...]:
         """Return the elections whose metrics have arrived since they were reported, with the evidence added."""
         ready = []
         for election in tuple(self._waiting.values()):
-            if now - _stood(election) > GIVEN_UP_S:
+            if now - _term_advanced_at(election) > METRICS_TIMEOUT_S:
                 del self._waiting[election.origin]
-            elif (whole := self.explained(election)) != election:
+            elif (whole := self.with_strain_evidence(election)) != election:
                 ready.append(whole)
         return tuple(ready)
 
-    def _words(self, node: str, name: str, stood: float) -> str:
+    def _strain_text(self, node: str, name: str, term_at: float) -> str:
         """Return text such as ``on the old leader a heartbeat round took 812 ms``; empty without strain."""
-        strain = self._metrics.strain(node, stood - LOOK_BACK_S, stood)
-        span = self._metrics.activity(node, stood - LOOK_BACK_S, stood)
+        strain = self._metrics.strain(node, term_at - LOOK_BACK_S, term_at)
+        span = self._metrics.activity(node, term_at - LOOK_BACK_S, term_at)
         if strain is None or span is None:
             return ""
         # a round that the leader gave up is in no histogram of rounds, but the answer that it waited for is in its own
         late = span.appends if span.appends.slowest_over_ms >= SLOW_MS else None
         parts = [
-            *(_slow_words("a heartbeat round", strain.slow_heartbeats)),
-            *(_slow_words("a follower's heartbeat response", late)),
-            *(_slow_words("a WAL fsync", strain.slow_flushes)),
+            *(_slow_duration_texts("a heartbeat round", strain.slow_heartbeats)),
+            *(_slow_duration_texts("a follower's heartbeat response", late)),
+            *(_slow_duration_texts("a WAL fsync", strain.slow_flushes)),
             *(["a snapshot was taken"] if strain.snapshot_bytes else []),
         ]
         return f"on {name} {' and '.join(parts)}, in the {span.until - span.since:.0f} s around it" if parts else ""
 
 
-def _slow_words(what: str, slow: Durations | None) -> list[str]:
+def _slow_duration_texts(what: str, slow: Durations | None) -> list[str]:
     if slow is None:
         return []
     if slow.p99_ms is not None:
@@ -78,5 +78,5 @@ def _slow_words(what: str, slow: Durations | None) -> list[str]:
     return [f"{what} took {low:,} ms" if low == round(high) else f"{what} took {low:,} to {high:,.0f} ms"]
 
 
-def _stood(election: Election) -> float:
+def _term_advanced_at(election: Election) -> float:
     return election.origin + (election.term_s or 0.0)

@@ -11,13 +11,13 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.faults import report
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.fault_log import early_return
+from confman_tui.faults.fault_log import external_undo
 from confman_tui.faults.injector import FaultInjector
-from confman_tui.faults.lifecycle import Change, FaultCycle
-from confman_tui.faults.return_meter import ReturnMeter
+from confman_tui.faults.lifecycle import FaultCycle, FaultTransition
+from confman_tui.faults.return_meter import RecoveryTimer
 from confman_tui.session.events import FaultCaused, Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
-from confman_tui.settings.fault_kinds import ENDS_PROCESS, HURTING, UNDONE_BY
+from confman_tui.settings.fault_kinds import ALL_FAULTS, ENDS_PROCESS, UNDONE_BY
 
 COMMAND_LIMIT_S = 60.0
 """More than a command and its effect may take."""
@@ -30,20 +30,20 @@ _KEEP_FAST_EVERY_S = 1.0
 class FaultTracker:
     """Injects faults and emits `FaultCaused` when they are observed. Used on the session's loop."""
 
-    def __init__(self, monitor: Monitor, injector: FaultInjector, returns: ReturnMeter, emit: Sink) -> None:
+    def __init__(self, monitor: Monitor, injector: FaultInjector, returns: RecoveryTimer, emit: Sink) -> None:
         self.injector = injector
         self.log = injector.log
         self._monitor = monitor
-        self._returns = returns
+        self._recovery_timer = returns
         self._emit = emit
         self._kept_fast_at = 0.0
         self._leaderless_since: float | None = None
 
-    async def expect(self, kind: FaultKind, target: str, nodes: Sequence[str], *, by: str) -> None:
+    async def prepare(self, kind: FaultKind, target: str, nodes: Sequence[str], *, by: str) -> None:
         """Start fast polling, and prepare a fault on the nodes that ``target`` currently refers to."""
         listed = [node for node in nodes if node in self.log.view.membership.endpoints]
         await asyncio.gather(
-            self._monitor.watch_closely(f"{kind} of {target}, by {by}"),
+            self._monitor.start_fast_polling(f"{kind} of {target}, by {by}"),
             asyncio.to_thread(self.injector.prepare, listed),
         )
 
@@ -57,16 +57,16 @@ class FaultTracker:
         keep_quorum: bool = True,
         peer: str = "",
     ) -> Fault:
-        """Request a fault or an undo at once; see `FaultInjector.cause`."""
-        request = self.injector.cause(kind, node, by, amount, keep_quorum=keep_quorum, peer=peer)
-        self._requested(request)
+        """Request a fault or an undo at once; see `FaultInjector.inject`."""
+        request = self.injector.inject(kind, node, by, amount, keep_quorum=keep_quorum, peer=peer)
+        self._on_requested(request)
         return request
 
     def revive(self, *, by: str) -> None:
         """Undo all faults that can be undone. Raises FaultRefusedError if there is none, or if one fails."""
         done, failed = self.injector.revive(by)
         for request in done:
-            self._requested(request)
+            self._on_requested(request)
         if failed:
             raise FaultRefusedError("; ".join(failed))
         if not done:
@@ -78,11 +78,11 @@ class FaultTracker:
         self._undo_if_leaderless(view)
         if view.at - self._kept_fast_at > _KEEP_FAST_EVERY_S and self.unsettled():
             self._kept_fast_at = view.at
-            self._monitor.observer.sign("a fault or a recovery is in progress")
+            self._monitor.observer.poll_faster("a fault or a recovery is in progress")
 
     def _undo_if_leaderless(self, view: ClusterView) -> None:
         """End an outage that nobody asked for. A leader under which no write succeeds does not count as working."""
-        held = [cycle for cycle in self.log.standing() if cycle.ended_at is None]
+        held = [cycle for cycle in self.log.awaiting_undo() if cycle.ended_at is None]
         working = view.leader is not None and self._monitor.open_window is None
         if working or not held or any(cycle.may_lose_quorum for cycle in held):
             self._leaderless_since = None
@@ -103,7 +103,7 @@ class FaultTracker:
 
     def unsettled(self) -> list[FaultCycle]:
         """Return the faults whose effect or recovery is still expected."""
-        return [cycle for cycle in self.log.open() if cycle.pending or cycle.recovering]
+        return [cycle for cycle in self.log.unrecovered() if cycle.pending or cycle.recovering]
 
     async def settle(self, stopped: Callable[[], bool], limit_s: float) -> None:
         """Wait until each effect and recovery was observed or is overdue."""
@@ -113,53 +113,53 @@ class FaultTracker:
         """Return an exit reason for each node whose process this program ended and that is not running again."""
         return [
             ExitReason(
-                EXIT_UNAVAILABLE if report.failed_to_return(cycle) else EXIT_OK,
+                EXIT_UNAVAILABLE if report.failed_to_recover(cycle) else EXIT_OK,
                 report.left_down_text(cycle, self.injector.remedy),
                 report.NOT_BACK,
             )
-            for cycle in self.log.open()
+            for cycle in self.log.unrecovered()
             if cycle.fault.kind in ENDS_PROCESS and not cycle.in_verdict
-            if cycle.standing or cycle.node not in self.log.view.answering
+            if cycle.needs_undo or cycle.node not in self.log.view.responding
         ]
 
-    def _requested(self, request: Fault) -> None:
+    def _on_requested(self, request: Fault) -> None:
         self._report_changes()
         if request.command is None:
-            self._happened(request)
+            self._on_took_effect(request)
             return
-        self._notice(f"{request.kind} {self.injector.name(request.node)}: running {request.command.line}")
-        if any(cycle.undo is request for cycle in self.log.open()):
-            self._measure(request)
+        self._notice(f"{request.kind} {self.injector.short_name(request.node)}: running {request.command.line}")
+        if any(cycle.undo is request for cycle in self.log.unrecovered()):
+            self._time_recovery(request)
 
-    def _happened(self, fault: Fault) -> None:
-        self._measure(fault)
+    def _on_took_effect(self, fault: Fault) -> None:
+        self._time_recovery(fault)
         self._emit(FaultCaused(fault))
 
-    def _measure(self, fault: Fault) -> None:
-        self._returns.fault(fault)
-        if fault.kind not in HURTING:
-            self._monitor.observer.watch_return(fault.node)
+    def _time_recovery(self, fault: Fault) -> None:
+        self._recovery_timer.on_fault(fault)
+        if fault.kind not in ALL_FAULTS:
+            self._monitor.observer.track_recovery(fault.node)
 
     def _report_changes(self) -> None:
         for cycle, change in self.log.take_changes():
-            fault, name = cycle.fault, self.injector.name(cycle.node)
+            fault, name = cycle.fault, self.injector.short_name(cycle.node)
             match change:
-                case Change.FINISHED if fault.command is not None and cycle.finished_at is not None:
+                case FaultTransition.FINISHED if fault.command is not None and cycle.finished_at is not None:
                     how = fault.command.problem or f"returned after {cycle.finished_at - fault.at:.2f} s"
                     self._notice(f"{fault.kind} {name}: the command {how}", warn=bool(fault.command.problem))
-                case Change.CONFIRMED:
-                    self._happened(cycle.observed)
-                case Change.NO_EFFECT:
+                case FaultTransition.CONFIRMED:
+                    self._on_took_effect(cycle.observed)
+                case FaultTransition.NO_EFFECT:
                     self._notice(report.no_effect_text(cycle), warn=True)
                     self.injector.undo_unconfirmed(cycle)
-                case Change.UNDONE if cycle.undo is not None:
+                case FaultTransition.UNDONE if cycle.undo is not None:
                     self._emit(FaultCaused(cycle.undo))
-                case Change.UNDO_FAILED if cycle.undo is not None:
+                case FaultTransition.UNDO_FAILED if cycle.undo is not None:
                     self._notice(f"{cycle.undo.kind} {name}: {cycle.undo_problem}", warn=True)
-                case Change.RETURNED_EARLY if (returned := early_return(cycle)) is not None:
-                    self._happened(returned)
-                    self._notice(report.early_return_text(cycle), warn=True)
-                case Change.OVERDUE:
+                case FaultTransition.RETURNED_EARLY if (returned := external_undo(cycle)) is not None:
+                    self._on_took_effect(returned)
+                    self._notice(report.external_undo_text(cycle), warn=True)
+                case FaultTransition.OVERDUE:
                     self._notice(report.left_down_text(cycle, self.injector.remedy), warn=True)
 
     def _notice(self, text: str, *, warn: bool = False) -> None:

@@ -45,10 +45,10 @@ class HealthMonitor:
         remaining = {(finding.kind, finding.subject) for finding in health.findings}
         raised = tuple(finding for finding in health.findings if finding.key not in old)
         cleared = tuple(finding for finding in old.values() if (finding.kind, finding.subject) not in remaining)
-        news = before is None or bool(raised or cleared) or _outline(before) != _outline(health)
+        news = before is None or bool(raised or cleared) or _roles_and_tolerance(before) != _roles_and_tolerance(health)
         self._emit(HealthChanged(health, news, raised, cleared))
         return health
 
 
-def _outline(health: ClusterHealth) -> list[object]:
+def _roles_and_tolerance(health: ClusterHealth) -> list[object]:
     return [*((member.name, member.role, member.voter, member.works) for member in health.members), health.tolerates]

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui.checks.reads.availability import ReadAvailability
-from confman_tui.checks.stuck_writes import StuckWrites
-from confman_tui.cluster.downtime.gaps import Drained
+from confman_tui.checks.stuck_writes import StalledWriteCounter
+from confman_tui.cluster.downtime.gaps import WriteActivity
 from confman_tui.cluster.election_meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import ClusterView, Fact, Poll
 from confman_tui.core.clock import Clock
 from confman_tui.faults.injector import FaultInjector
-from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.node_return import NodeRecovery
 from confman_tui.faults.report import graceful_kill_text
-from confman_tui.faults.return_meter import ReturnMeter
+from confman_tui.faults.return_meter import RecoveryTimer
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model import SecondSample
 from confman_tui.session.events import (
@@ -48,20 +48,23 @@ class IncidentTracker:
         self.availability: ReadAvailability | None = None
         """How the nodes serve reads in the current run; None outside a run."""
         facts = monitor.facts
-        self._meter = ElectionMeter(
-            injector.log, monitor.book.stream, facts.longest_election_timeout_s, transfers=facts.transfers_leadership
+        self._election_meter = ElectionMeter(
+            injector.log,
+            monitor.recorder.stream,
+            facts.longest_election_timeout_s,
+            transfers=facts.transfers_leadership,
         )
         self._strain = ElectionStrain(monitor.metrics)
-        self._stuck = StuckWrites(monitor.book.slow)
+        self._stuck = StalledWriteCounter(monitor.recorder.slow)
         self.stalls = StallLog()
         self._stalling: dict[float, Election] = {}
         """By origin, the elections whose client stall is not known yet."""
         self.elections: list[Election] = []
-        self._returns = ReturnMeter(monitor.book.stream)
+        self._recovery_timer = RecoveryTimer(monitor.recorder.stream)
         monitor.listener = self
         monitor.register_listeners.append(self._on_register)
-        self.tracker = FaultTracker(monitor, injector, self._returns, emit)
-        self.returns: list[NodeReturn] = []
+        self.tracker = FaultTracker(monitor, injector, self._recovery_timer, emit)
+        self.recoveries: list[NodeRecovery] = []
 
     @property
     def faults(self) -> list[Fault]:
@@ -72,45 +75,45 @@ class IncidentTracker:
 
     def on_poll(self, poll: Poll) -> None:
         self.tracker.log.polled(poll)
-        self._meter.polled(poll)
-        self._returns.polled(poll, self._monitor.view)
+        self._election_meter.polled(poll)
+        self._recovery_timer.polled(poll, self._monitor.view)
         if self.availability is not None:
-            self.availability.polled(poll)
+            self.availability.record_poll(poll)
 
     def _on_register(self, operation: Operation) -> None:
-        self._returns.operation(operation)
+        self._recovery_timer.on_operation(operation)
         if self.availability is not None and operation.kind is Kind.REGISTER_READ:
-            self.availability.read(operation)
+            self.availability.record_read(operation)
 
     def on_view(self, view: ClusterView) -> None:
         self.tracker.on_view(view)
-        self._meter.agreed(self._monitor.machine.agreed_on, self._monitor.machine.agreed_since)
-        self._meter.viewed(view)
+        self._election_meter.on_agreement(self._monitor.machine.agreed_on, self._monitor.machine.agreed_since)
+        self._election_meter.on_view(view)
 
     def on_fact(self, fact: Fact) -> None:
-        self._report(self._meter.fact(fact))
-        if (election := self._meter.unfinished()) is not None:
-            self._returns.election(election, over=False)
+        self._report_elections(self._election_meter.on_fact(fact))
+        if (election := self._election_meter.unfinished()) is not None:
+            self._recovery_timer.on_election(election, over=False)
             self._emit(ElectionAdvanced(election))
 
-    def on_writes(self, drained: Drained) -> None:
-        self._report(self._meter.tick(drained.at))
-        if self.stalls.idle and not self._monitor.booking:
+    def on_writes(self, drained: WriteActivity) -> None:
+        self._report_elections(self._election_meter.tick(drained.at))
+        if self.stalls.idle and not self._monitor.recording_writes:
             self._report_stalls(final=True)
-        self._report(self._strain.late(drained.at), explained=True)
-        self._report(self._stuck.late(drained.at), freed=True)
-        for returned in self._returns.tick(drained.at):
-            self._report_return(returned)
+        self._report_elections(self._strain.pop_newly_explained(drained.at), explained=True)
+        self._report_elections(self._stuck.updated_elections(drained.at), freed=True)
+        for returned in self._recovery_timer.tick(drained.at):
+            self._report_recovery(returned)
 
     def on_sample(self, sample: SecondSample) -> None:
         for start, end, ok, failed in sample.reads_within:
-            self._meter.reads(start, end, ok, failed)
+            self._election_meter.add_reads(start, end, ok, failed)
         self.stalls.add(sample)
         self._report_stalls(final=False)
 
     def _report_stalls(self, *, final: bool) -> None:
         for waiting in tuple(self._stalling.values()):
-            election = self.stalls.measured(waiting, final=final)
+            election = self.stalls.with_client_stall(waiting, final=final)
             if election is not waiting or final:
                 del self._stalling[election.origin]
             if election is not waiting:
@@ -120,40 +123,42 @@ class IncidentTracker:
     def load_changed(self) -> None:
         """Note that writers started or stopped, so that throughput before and after is not compared."""
         at = self._clock()
-        self._meter.load_changed(at)
+        self._election_meter.load_changed(at)
         self._stuck.load_ended = True
         self.stalls.load_ended()
         self._report_stalls(final=True)
-        self._returns.load_changed(at)
+        self._recovery_timer.load_changed(at)
 
-    def unfinished(self) -> Election | None:
+    def current_election(self) -> Election | None:
         """Return the election in progress, as far as it is known."""
-        return self._meter.unfinished()
+        return self._election_meter.unfinished()
 
-    def _report(self, elections: Sequence[Election], *, explained: bool = False, freed: bool = False) -> None:
+    def _report_elections(self, elections: Sequence[Election], *, explained: bool = False, freed: bool = False) -> None:
         for measured in elections:
             known = explained or freed
-            election = self._stuck.counted(measured if known else self._strain.explained(measured))
+            election = self._stuck.with_stalled_writes(
+                measured if known else self._strain.with_strain_evidence(measured)
+            )
             if (text := graceful_kill_text(election)) and all(one.origin != election.origin for one in self.elections):
                 self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
             known_stall = any(one.origin == election.origin and one.client_stall_s for one in self.elections)
             if known_stall:
-                election = self.stalls.measured(election, final=True)
+                election = self.stalls.with_client_stall(election, final=True)
             else:
                 self._stalling[election.origin] = election
             self.elections = [held for held in self.elections if held.origin != election.origin]
             self.elections.append(election)
-            self._returns.election(election, over=True)
+            self._recovery_timer.on_election(election, over=True)
             self._emit(ElectionMeasured(election, explained, freed))
 
-    def return_of(self, ended: Fault) -> NodeReturn | None:
+    def recovery_after(self, ended: Fault) -> NodeRecovery | None:
         """Return the recovery that followed this undo, as far as it is known; None if it ended no fault."""
-        held = next((held for held in self.returns if (held.node, held.at) == (ended.node, ended.at)), None)
-        return held or self._returns.so_far(ended)
+        held = next((held for held in self.recoveries if (held.node, held.at) == (ended.node, ended.at)), None)
+        return held or self._recovery_timer.so_far(ended)
 
-    def _report_return(self, returned: NodeReturn) -> None:
-        self._monitor.observer.end_return(returned.node)
+    def _report_recovery(self, returned: NodeRecovery) -> None:
+        self._monitor.observer.end_recovery_tracking(returned.node)
         key = (returned.node, returned.at)
-        self.returns = [held for held in self.returns if (held.node, held.at) != key]
-        self.returns.append(returned)
+        self.recoveries = [held for held in self.recoveries if (held.node, held.at) != key]
+        self.recoveries.append(returned)
         self._emit(ReturnMeasured(returned))

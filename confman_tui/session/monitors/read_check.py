@@ -12,7 +12,7 @@ from math import floor
 from msgspec import structs
 
 from confman_tui.checks.reads.judgement import (
-    Promise,
+    ReadGuarantee,
     Register,
     StaleRead,
 )
@@ -27,12 +27,12 @@ from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import DRILL_NAME
 
 SLOTS_PER_SECOND = 20
-EMIT_S = 0.5
+EMIT_INTERVAL_S = 0.5
 QUIET_S = 5.0
 """After this long without a stale read, the next one begins a new period."""
 
 
-def pace_of(settings: Settings) -> RegisterPace:
+def register_pace(settings: Settings) -> RegisterPace:
     return RegisterPace(reads_per_s=settings.register_reads, writes_per_s=settings.register_writes)
 
 
@@ -53,64 +53,64 @@ class ReadCheck:
         self._first: StaleRead | None = None
         self._stale_at = float("-inf")
         self._emitting: asyncio.TimerHandle | None = None
-        self._on, self._run_id = False, ""
-        monitor.register_listeners.append(self._take)
+        self._running, self._run_id = False, ""
+        monitor.register_listeners.append(self._on_operation)
 
     def begin(self, scenario: str) -> None:
         """Start the registers if this scenario's reads are checked."""
         mode = self._settings.check_reads
-        self._on = mode != "off" if mode is not None else scenario == DRILL_NAME
+        self._running = mode != "off" if mode is not None else scenario == DRILL_NAME
         self._registers.clear()
         self._stale_at = float("-inf")
-        if self._on:
+        if self._running:
             self._run_id = secrets.token_hex(4)
             self._monitor.observer.start_registers(self._run_id)
 
     async def stop(self) -> bool:
         """Stop the registers and log their last operations; returns whether they were running."""
-        if not self._on:
+        if not self._running:
             return False
         await self._monitor.observer.stop_registers()
         self._emit_now()
-        self._on = False
+        self._running = False
         return True
 
     def drop(self) -> None:
         """Stop the registers of an aborted run without waiting."""
-        if self._on:
-            self._on = False
-            self._monitor.observer.drop_registers()
+        if self._running:
+            self._running = False
+            self._monitor.observer.stop_registers_nowait()
 
-    def _take(self, operation: Operation) -> None:
+    def _on_operation(self, operation: Operation) -> None:
         # other registers measure a recovery, or belong to an aborted run
-        if not self._on or self._run_id not in operation.key:
+        if not self._running or self._run_id not in operation.key:
             return
         if operation.kind is Kind.REGISTER_WRITE:
             self._registers[operation.key].add(operation)
         else:
             if self._monitor.view.node(operation.node).state is NodeState.NOT_READY:
                 operation = structs.replace(operation, revision=NOT_READY)
-            self._look_at(operation)
-        self._monitor.book.ended(operation)
+            self._check_read(operation)
+        self._monitor.recorder.ended(operation)
 
-    def _look_at(self, read: Operation) -> None:
+    def _check_read(self, read: Operation) -> None:
         slot = floor(read.start * SLOTS_PER_SECOND) / SLOTS_PER_SECOND
         broken = None
         if not read.ok:
             self._slots[slot]["refused"] += 1
         else:
-            broken = self._registers[read.key].broken_by(read, self._faults())
+            broken = self._registers[read.key].check_read(read, self._faults())
             self._slots[slot]["stale" if broken is not None else "fresh"] += 1
         if broken is not None:
             self._note_stale(broken)
         if self._emitting is None:
-            self._emitting = asyncio.get_running_loop().call_later(EMIT_S, self._emit_now)
+            self._emitting = asyncio.get_running_loop().call_later(EMIT_INTERVAL_S, self._emit_now)
 
     def _note_stale(self, broken: StaleRead) -> None:
         if broken.at - self._stale_at > QUIET_S and self._first is None:
             self._first = broken
         self._stale_at = max(self._stale_at, broken.at)
-        if Promise.FRESH in broken.broke and (self._oldest is None or _age(broken) > _age(self._oldest)):
+        if ReadGuarantee.FRESH in broken.broke and (self._oldest is None or _age(broken) > _age(self._oldest)):
             self._oldest = broken
 
     def _emit_now(self) -> None:

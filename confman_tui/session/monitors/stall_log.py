@@ -10,7 +10,7 @@ from confman_tui.checks.client_stall import ClientStall
 from confman_tui.cluster.elections import Election
 from confman_tui.load.run_model import SecondSample
 
-_KEPT_SECONDS = 3600
+_HISTORY_SECONDS = 3600
 
 
 class _Second(NamedTuple):
@@ -27,7 +27,7 @@ class StallLog:
     """The stalls of the latest seconds. They outlast their cause: etcd holds a write for 7 s after a 1 s election."""
 
     def __init__(self) -> None:
-        self._seconds = deque[_Second](maxlen=_KEPT_SECONDS)
+        self._seconds = deque[_Second](maxlen=_HISTORY_SECONDS)
         self._bits: dict[int, int] = {}
         self.idle = True
         """Whether no load is reporting seconds."""
@@ -59,7 +59,7 @@ class StallLog:
                 longest_s, hit, settled = max(longest_s or 0.0, second.longest_s), hit | second.hit, second.settled
         return None if longest_s is None else ClientStall(round(longest_s, 6), hit.bit_count())
 
-    def measured(self, election: Election, *, final: bool = False) -> Election:
+    def with_client_stall(self, election: Election, *, final: bool = False) -> Election:
         """Return the election with its client stall added once that is over, or with ``final`` as far as known."""
         end = election.origin + max(election.first_write_s or 0.0, election.serving_s or 0.0)
         stall = self.between(election.origin, end) if final or self.settled_after(end) else None

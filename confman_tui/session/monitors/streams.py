@@ -8,7 +8,7 @@ import secrets
 import time
 from contextlib import suppress
 
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.child_process.pipes import MessagePipe
@@ -17,9 +17,9 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import StreamSample, announcement
-from confman_tui.load.open_files import allow
+from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.run_model import RunPlan
-from confman_tui.observer.stream_messages import MODULE, Finish, StreamOptions, StreamReport, UseMembers
+from confman_tui.observer.stream_messages import STREAM_PROCESS_MODULE, Finish, StreamOptions, StreamReport, UseMembers
 from confman_tui.results.cluster_events import StreamsSampled
 from confman_tui.session.events import Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
@@ -27,11 +27,11 @@ from confman_tui.settings.scenarios import STREAM_PER_USER
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.streams import STREAMS
 from confman_tui.workloads.streams.lease_registry import revoke_registered
-from confman_tui.workloads.streams.leases import MAX_RENEWALS_PER_S, RENEWALS_PER_TTL
+from confman_tui.workloads.streams.leases import MAX_RENEWALS_PER_S, MIN_RENEWALS_PER_TTL
 
 _MIN_FINISH_S = 10.0
 """Time for the last checks, even with a short ``--wait``."""
-_REMOVE_S = 2.0
+_LEASE_REMOVAL_TIMEOUT_S = 2.0
 """How long the removal of leases goes on after a stop, or without progress. The final cleanup tries again."""
 
 
@@ -52,7 +52,7 @@ def planned_streams(plan: RunPlan) -> tuple[int, int, int]:
     ttl_s, (least, most) = workload.lease_ttl_s or system.ttl_s, system.ttl_range_s
     if leases and (ttl_s % 1 or not least <= ttl_s <= most):
         raise UsageError(f"{name}: lease_ttl is {ttl_s:g} s; {title} takes whole seconds from {least} to {most:,}")
-    if ttl_s < (needed := math.ceil(leases * RENEWALS_PER_TTL / MAX_RENEWALS_PER_S)):
+    if ttl_s < (needed := math.ceil(leases * MIN_RENEWALS_PER_TTL / MAX_RENEWALS_PER_S)):
         raise UsageError(
             f"{name}: {leases:,} leases need a lease_ttl of at least {needed} s, not {ttl_s:g} s, "
             f"to stay within {MAX_RENEWALS_PER_S} renewals/s"
@@ -63,7 +63,7 @@ def planned_streams(plan: RunPlan) -> tuple[int, int, int]:
 class StreamMonitor:
     """Runs a workload's watchers and leases, if any. Call `start` before the load, `finish` after, `close` always."""
 
-    def __init__(self, plan: RunPlan, monitor: Monitor, client: ConfmanClient, emit: Sink, clock: Clock) -> None:
+    def __init__(self, plan: RunPlan, monitor: Monitor, client: ClusterClient, emit: Sink, clock: Clock) -> None:
         self._plan, self._monitor, self._client, self._emit, self._clock = plan, monitor, client, emit, clock
         self.watchers, self.leases, self._ttl_s = planned_streams(plan)
         self._key = f"watched-{secrets.token_hex(4)}"
@@ -121,9 +121,9 @@ class StreamMonitor:
 
     def _spawn(self) -> None:
         plan, now = self._plan, self._clock()
-        allow(self.watchers, 2)
+        raise_open_file_limit(self.watchers, 2)
         try:
-            process = start(MODULE)
+            process = start(STREAM_PROCESS_MODULE)
         except OSError as error:
             raise ClusterError(f"the process of the {self.name} can't be started: {error.strerror}") from None
         assert process.stdin is not None
@@ -141,12 +141,14 @@ class StreamMonitor:
     async def _remove(self, stop: asyncio.Event) -> None:
         self.close()
         client, namespace = self._client, self._plan.namespaces[0]
-        requests = LeaderRequests(self._leader, stop, patience_s=_REMOVE_S, finish_s=_REMOVE_S)
+        requests = LeaderRequests(
+            self._leader, stop, stall_timeout_s=_LEASE_REMOVAL_TIMEOUT_S, finish_s=_LEASE_REMOVAL_TIMEOUT_S
+        )
         try:
             if self.leases:
                 await revoke_registered(client, requests, namespace)
             if self.watchers:
-                await requests.do(lambda node: client.delete_entry(node, namespace, self._key))
+                await requests.run_on_leader(lambda node: client.delete_entry(node, namespace, self._key))
         except (ClusterError, StoppedError):
             if self.leases:
                 self._notice(Level.INFO, "not all leases are revoked yet: they go with the cleanup, or expire")
@@ -164,19 +166,19 @@ class StreamMonitor:
         if report.ready:
             self._ready.set()
         if report.sample is not None:
-            self._show(report.sample)
+            self._report_sample(report.sample)
         if self._child is not None and (members := self._ready_members()) != self._members:
             self._members = members
             self._child[1].send(UseMembers(members))
 
     def _record(self, operations: list[Operation]) -> None:
         self._pending += operations
-        if self._monitor.booking:
+        if self._monitor.recording_writes:
             for operation in self._pending:
-                self._monitor.book.ended(operation)
+                self._monitor.recorder.ended(operation)
             self._pending.clear()
 
-    def _show(self, sample: StreamSample) -> None:
+    def _report_sample(self, sample: StreamSample) -> None:
         self._emit(StreamsSampled(sample))
         if sample.revoked > self._last.revoked:
             self._notice(Level.ERROR, f"leases revoked despite an acknowledged renewal: {sample.revoked:,} so far")
@@ -189,7 +191,7 @@ class StreamMonitor:
         self._ready.set()
 
     def _why_ended(self) -> str:
-        return self._error or (self._child[0].how_it_ended() if self._child else "")
+        return self._error or (self._child[0].exit_text() if self._child else "")
 
     def _notice(self, level: Level, text: str) -> None:
         self._emit(NoticeGiven(level, text, self._clock()))

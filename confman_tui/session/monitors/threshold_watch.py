@@ -10,8 +10,8 @@ from confman_tui.load.engine import Engine
 from confman_tui.load.run_model import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdResult
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.thresholds.live import LiveThresholds, seconds_without_writes
-from confman_tui.results.thresholds.words import failure_words
+from confman_tui.results.thresholds.live import LiveThresholds, downtime_durations
+from confman_tui.results.thresholds.words import threshold_failure_text
 from confman_tui.session.events import Phase, PhaseChanged, Sink, ThresholdsChanged
 from confman_tui.session.monitors.cluster_monitor import Monitor
 
@@ -44,27 +44,27 @@ class ThresholdWatch:
         if self._live is not None:
             self._report(self._live, ())
 
-    def second(self, sample: SecondSample, elections: Sequence[Election], *, running: bool) -> None:
+    def check_second(self, sample: SecondSample, elections: Sequence[Election], *, running: bool) -> None:
         """Check one second's sample. ``running``: whether the run can still be aborted."""
         live = self._live
         if live is None or sample.warmup:
             return
         if self._began is None:
             self._began = sample.start
-        broken = live.second(sample, self._without_writes(self._began, sample.end, sample.end), elections)
-        if broken or live.standing != self._reported:
+        broken = live.add_sample(sample, self._write_downtimes_s(self._began, sample.end, sample.end), elections)
+        if broken or live.current != self._reported:
             self._report(live, broken)
         if running and (ends := live.abort()) is not None:
-            self.aborted = failure_words(ends)
+            self.aborted = threshold_failure_text(ends)
             self._emit(PhaseChanged(Phase.STOPPING, self._clock(), self.aborted))
             self._engine.stop_run()
 
-    def final(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
+    def final_results(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
         return self._live.final(result) if self._live is not None else ()
 
-    def _without_writes(self, began: float, ended: float, now: float) -> list[float]:
-        return seconds_without_writes(self._monitor.windows, self._monitor.open_window, began, ended, now)
+    def _write_downtimes_s(self, began: float, ended: float, now: float) -> list[float]:
+        return downtime_durations(self._monitor.windows, self._monitor.open_window, began, ended, now)
 
     def _report(self, live: LiveThresholds, broken: tuple[ThresholdResult, ...]) -> None:
-        self._reported = live.standing
+        self._reported = live.current
         self._emit(ThresholdsChanged(self._scenario, self._clock(), self._reported, broken))

@@ -12,7 +12,7 @@ from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, ClusterError, ConfmanTuiError
-from confman_tui.core.lacking import reason_of
+from confman_tui.core.lacking import exit_reason_of
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.session.events import (
     ConfirmationNeeded,
@@ -28,7 +28,7 @@ from confman_tui.session.running.series import run_series
 from confman_tui.session.session import Session
 from confman_tui.settings.volume import UnconfirmedVolumeError, Volume
 
-BY_PERSON = "you"
+BY_USER = "you"
 """`Fault.by` of a fault that the user caused with a key press."""
 
 
@@ -42,7 +42,7 @@ class Activity:
     """Whether it prepares the data."""
 
 
-def _running(names: tuple[str, ...]) -> Activity:
+def _scenarios_activity(names: tuple[str, ...]) -> Activity:
     return Activity(names[0] if len(names) == 1 else "the series", partial(run_series, names=names))
 
 
@@ -55,8 +55,8 @@ class Activities:
         self._sink = sink
         self._latest: Activity | None = None
         self._task: asyncio.Task[object] | None = None
-        self._waiting: tuple[str, ...] = ()
-        self._instead: Activity | None = None
+        self._queued_scenarios: tuple[str, ...] = ()
+        self._replacement: Activity | None = None
         """The activity that begins once the present one, which was stopped for it, has ended."""
         self._faults: set[asyncio.Task[None]] = set()
 
@@ -77,37 +77,37 @@ class Activities:
     def run(self, names: tuple[str, ...]) -> None:
         """Run scenarios in turn, or queue them (without duplicates) while an activity is in progress."""
         if not self.busy:
-            self.begin(_running(names))
+            self.begin(_scenarios_activity(names))
             return
         assert self._latest is not None
-        self._waiting += tuple(name for name in names if name not in self._waiting)
-        self._sink(RunDeferred(self._waiting, now(), "" if self._latest.preparing else self._latest.name))
+        self._queued_scenarios += tuple(name for name in names if name not in self._queued_scenarios)
+        self._sink(RunDeferred(self._queued_scenarios, now(), "" if self._latest.preparing else self._latest.name))
 
     def begin_instead_of_opening(self, activity: Activity) -> None:
         """Start an activity, first stopping the search for a cluster if one is in progress."""
         if not self.busy or self._session.is_open:
             self.begin(activity)
             return
-        self._instead = activity
+        self._replacement = activity
         self._session.stop()
 
     def _on_end(self, task: asyncio.Task[object]) -> None:
         """Report the activity's error, or start the queued scenarios."""
         error = None if task.cancelled() else task.exception()
-        instead, self._instead = self._instead, None
+        instead, self._replacement = self._replacement, None
         if instead is not None and not self._session.interrupted and not self._session.is_open:
             self.begin(instead)
             return
         if error is not None:
             self._report_error(error)
-        if not self._waiting:
+        if not self._queued_scenarios:
             return
         if task.cancelled() or error is not None:
             assert self._latest is not None
-            self._drop_waiting("the data is not seeded" if self._latest.preparing else f"{self._latest.name} failed")
+            self._drop_queued("the data is not seeded" if self._latest.preparing else f"{self._latest.name} failed")
         else:
-            waiting, self._waiting = self._waiting, ()
-            self.begin(_running(waiting))
+            waiting, self._queued_scenarios = self._queued_scenarios, ()
+            self.begin(_scenarios_activity(waiting))
 
     def stop(self) -> None:
         """Stop the current activity and drop the queued scenarios. If they wait for seeding, that goes on."""
@@ -115,16 +115,16 @@ class Activities:
             self._notice("there is nothing to stop")
             return
         assert self._latest is not None
-        if not (self._waiting and self._latest.preparing):
+        if not (self._queued_scenarios and self._latest.preparing):
             self._session.stop()
-        if self._waiting:
-            self._drop_waiting("stopped")
+        if self._queued_scenarios:
+            self._drop_queued("stopped")
 
-    def _drop_waiting(self, why: str) -> None:
-        waiting, self._waiting = self._waiting, ()
+    def _drop_queued(self, why: str) -> None:
+        waiting, self._queued_scenarios = self._queued_scenarios, ()
         self._sink(DeferredRunDropped(waiting, now(), why))
 
-    def seed_after_all(self, volume: Volume) -> None:
+    def confirm_seeding(self, volume: Volume) -> None:
         """Accept this volume, and restart the activity that was refused because of it."""
         self._session.confirmed_bytes = volume.size
         if self._latest is not None:
@@ -132,7 +132,7 @@ class Activities:
 
     async def end(self, within_s: float) -> None:
         """End the session's work, and wait up to ``within_s`` seconds for the present activity."""
-        self._waiting, self._instead = (), None
+        self._queued_scenarios, self._replacement = (), None
         self._session.interrupt()
         if self._task is not None:
             await asyncio.wait({self._task}, timeout=within_s)
@@ -158,8 +158,8 @@ class Activities:
     async def _cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool, peer: str) -> None:
         try:
             tracker = self._session.cluster.incidents.tracker
-            await tracker.expect(kind, node, [node], by=BY_PERSON)
-            tracker.cause(kind, node, BY_PERSON, keep_quorum=keep_quorum, peer=peer)
+            await tracker.prepare(kind, node, [node], by=BY_USER)
+            tracker.cause(kind, node, BY_USER, keep_quorum=keep_quorum, peer=peer)
         except (FaultRefusedError, ConfmanTuiError) as error:
             self._notice(str(error), Level.WARNING)
 
@@ -180,11 +180,11 @@ class Activities:
             self._notice(str(error), Level.ERROR, error.exit_code if missed else 0)
         else:
             self._report_defect(error)
-        session.rest()
+        session.report_idle()
 
     def _report_defect(self, error: BaseException) -> None:
         self.crash = self.crash or error
-        self._notice(reason_of(error).text, Level.ERROR)
+        self._notice(exit_reason_of(error).text, Level.ERROR)
 
-    def _notice(self, text: str, level: Level = Level.INFO, calls_for: int = 0) -> None:
-        self._sink(NoticeGiven(level, text, now(), calls_for))
+    def _notice(self, text: str, level: Level = Level.INFO, exit_code: int = 0) -> None:
+        self._sink(NoticeGiven(level, text, now(), exit_code))

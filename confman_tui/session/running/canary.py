@@ -11,7 +11,7 @@ import asyncio
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.history.operation import Operation
 from confman_tui.session.saving.run_recorder import ScenarioRun
-from confman_tui.session.target.connection import Connection
+from confman_tui.session.target.connection import ClusterConnection
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
 from confman_tui.workloads.probe import WriteProbe
 
@@ -20,7 +20,7 @@ _MAX_IN_FLIGHT = 4
 """Canaries share the session's client, whose other requests must not wait for them."""
 
 
-class _Unmeasured:
+class _LogOnlyRecorder:
     """Keeps canaries out of write downtime: a pause of the session's loop would look like an outage."""
 
     def __init__(self, recorder: HistoryRecorder) -> None:
@@ -33,7 +33,7 @@ class _Unmeasured:
         self._recorder.log_only(operation)
 
 
-async def write_canaries(cluster: Connection, run: ScenarioRun) -> None:
+async def write_canaries(cluster: ClusterConnection, run: ScenarioRun) -> None:
     """Write until the run's load has ended, if the workload needs them and its writes are verified."""
     keys, monitor = run.plan.key_space, cluster.monitor
     masks_losses = run.plan.workload.share(*WRITE_KINDS - {OperationKind.PUT})
@@ -44,7 +44,7 @@ async def write_canaries(cluster: Connection, run: ScenarioRun) -> None:
     # Without nodes of its own to try, the probe writes only when it is nudged.
     probe = WriteProbe(
         cluster.client,
-        _Unmeasured(monitor.book),
+        _LogOnlyRecorder(monitor.recorder),
         lambda: None,
         tuple,
         probe_s=INTERVAL_S,
@@ -55,7 +55,7 @@ async def write_canaries(cluster: Connection, run: ScenarioRun) -> None:
     try:
         while run.outcome is None:
             if (endpoint := monitor.view.write_endpoint) is not None:
-                probe.nudge(endpoint)
+                probe.write_now(endpoint)
             await asyncio.sleep(INTERVAL_S)
     finally:
         await probe.stop()

@@ -15,17 +15,17 @@ from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.errors import EXIT_LOST, EXIT_WORKERS, ConfmanTuiError
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.late_phantoms import step_stem
-from confman_tui.results.model import ScenarioResult, Series, SeriesKind, SeriesPoint, ThresholdState
-from confman_tui.results.thresholds.asked import asked_of
+from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint, ThresholdState
+from confman_tui.results.thresholds.asked import configured_thresholds
 from confman_tui.results.thresholds.objective import Objective
-from confman_tui.results.thresholds.words import failure_words
+from confman_tui.results.thresholds.words import threshold_failure_text
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import Phase, SeriesStepEnded
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.rate_search import RESOLUTION, START_RATE, next_rate
-from confman_tui.session.running.runs import Step, plan_for, planned_writes, run_scenario
-from confman_tui.session.running.series import SeriesKeeper
-from confman_tui.session.saving.run_manifest import planned
+from confman_tui.session.running.runs import SeriesStep, plan_for, planned_writes, run_scenario
+from confman_tui.session.running.series import SeriesSaver
+from confman_tui.session.saving.run_manifest import manifest_fields_of_plan
 from confman_tui.session.session import Session
 from confman_tui.session.target.existing_data import refuse_writes
 from confman_tui.settings.scenarios import Scenario
@@ -33,10 +33,10 @@ from confman_tui.settings.values import MAX_RATE
 from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.data.space import stored_bytes
 
-MOST_TRIALS, MOST_ELECTIONS = 40, 3
+MAX_TRIALS, MAX_ELECTIONS = 40, 3
 QUOTA_SHARE = 0.5
 """Of the space that is free at the start, the search uses at most this share."""
-LEAST_WARMUP_S = 1.0
+MIN_WARMUP_S = 1.0
 """Connections are opened during the warm-up."""
 IN_FLIGHT_S = 0.25
 """A trial has connections for this long's worth of requests, or for four times the latency limit."""
@@ -52,7 +52,7 @@ async def run_capacity(
     """
     refuse_writes(session.settings.read_only, (name,))
     scenario = session.settings.scenario(name)
-    asked = asked_of(replace(session.settings, thresholds=tuple(thresholds)))
+    asked = configured_thresholds(replace(session.settings, thresholds=tuple(thresholds)))
     search = _Search(session, scenario, Objective.of(asked, scenario, step_s), step_s, max_rate)
     session.begin_activity()
     await search.prepare()
@@ -60,8 +60,8 @@ async def run_capacity(
         if session.stopping() or not await search.run(number):
             break
     if session.interactive and scenario.write_share > 0 and not session.stopping():
-        await search.reset()
-    session.rest()
+        await search.reset_data()
+    session.report_idle()
 
 
 class _Search:
@@ -74,8 +74,8 @@ class _Search:
         self._step_s = step_s
         self._max_rate = int(max_rate or session.settings.max_rate or MAX_RATE)
         self._start = min(ceil(session.settings.rate or START_RATE), self._max_rate)
-        self._untouched_bytes = 0.0
-        self._idle_s = inf
+        self._quota_left_to_others_bytes = 0.0
+        self._idle_latency_s = inf
 
     async def prepare(self) -> None:
         """Refuse what is impossible, seed, and measure the idle cluster."""
@@ -84,23 +84,23 @@ class _Search:
         await preflight(session, [replace(first, users=last.users)] * ceil(2 / QUOTA_SHARE), scheduled=False)
         await session.seed_if_needed()
         if not session.stopping():
-            self._untouched_bytes = (1 - QUOTA_SHARE) * ((await session.cluster.dataset.space()).left or 0)
-            self._idle_s = median(await self._single_requests())
+            self._quota_left_to_others_bytes = (1 - QUOTA_SHARE) * ((await session.cluster.dataset.space()).left or 0)
+            self._idle_latency_s = median(await self._single_requests())
 
     async def run(self, number: int) -> bool:
         """Run one whole search; returns whether another may follow."""
         session, scenario = self._session, self._scenario
         unit = {0.0: "reads/s", 1.0: "writes/s"}.get(scenario.write_share, "requests/s")
-        found = Capacity(self._objective.words, unit)
+        found = Capacity(self._objective.text, unit)
         tier = session.cluster.dataset.tier.name
-        series = Series(SeriesKind.CAPACITY, (scenario.name,), tier, self._step_s, (), (), capacity=found)
-        manifest = planned(plan_for(session, scenario, self._step(self._start)), 0)
+        series = RunSeries(SeriesKind.CAPACITY, (scenario.name,), tier, self._step_s, (), (), capacity=found)
+        manifest = manifest_fields_of_plan(plan_for(session, scenario, self._step(self._start)), 0)
         manifest |= {"users": session.settings.users, "rate": None, "entries_before": None, "duration_s": None}
         manifest |= {"objective": found.objective, "repeat": number, "repeats": session.settings.repeat}
-        with SeriesKeeper(session, series, manifest) as keeper:
+        with SeriesSaver(session, series, manifest) as keeper:
             cut_short = "the search was stopped"
             try:
-                cut_short = await self._trials(keeper)
+                cut_short = await self._run_trials(keeper)
             except StoppedError:
                 pass
             except ConfmanTuiError as error:
@@ -115,13 +115,13 @@ class _Search:
                     session.emit(SeriesStepEnded(keeper.series))
         return found.confirmed and found.safe_rate == inf
 
-    async def _trials(self, keeper: SeriesKeeper) -> str:
+    async def _run_trials(self, keeper: SeriesSaver) -> str:
         """Run trials until the search ends; returns `Capacity.cut_short`. Raises StoppedError."""
         session = self._session
         while True:
             series, found = keeper.series, keeper.series.capacity
             assert found is not None
-            rate, why = await self._next(found)
+            rate, why = await self._next_rate(found)
             if rate is None:
                 return why
             session.emit(SeriesStepEnded(replace(series, capacity=replace(found, next_rate=rate))))
@@ -132,18 +132,19 @@ class _Search:
             if result is None:
                 raise StoppedError
             points = (*series.points, SeriesPoint(rate, (result,)))
-            idle_s = min(self._idle_s, *((one.results[0].outcome.p50_us or inf) / 1e6 for one in points))
+            idle_s = min(self._idle_latency_s, *((one.results[0].outcome.p50_us or inf) / 1e6 for one in points))
             new_term = term is not None and (session.cluster.monitor.view.term or 0) > term
             found = replace(
-                found, trials=(*found.trials, self._objective.trial(result, self._step_s, idle_s, new_term=new_term))
+                found,
+                trials=(*found.trials, self._objective.classify_trial(result, self._step_s, idle_s, new_term=new_term)),
             )
             keeper.series = replace(series, wanted=(*series.wanted, rate), points=points, capacity=found)
             if session.stopping():
                 raise StoppedError
-            if why := _must_end(result, found):
+            if why := _reason_to_end_search(result, found):
                 return why
 
-    async def _next(self, found: Capacity) -> tuple[int | None, str]:
+    async def _next_rate(self, found: Capacity) -> tuple[int | None, str]:
         """Return the next rate, or None and the limit that prevents a higher rate."""
         affordable = await self._affordable_rate()
         # a new rate needs room for its confirmation, and must be worth the space
@@ -154,8 +155,8 @@ class _Search:
             return None, "--max-rate allows no more" if found.failing is None else ""
         if rate is None or rate > affordable:
             return None, "more trials would use over half of the free quota"
-        if len(found.trials) >= MOST_TRIALS:
-            return None, f"results still varied after {MOST_TRIALS} trials: try a longer --step"
+        if len(found.trials) >= MAX_TRIALS:
+            return None, f"results still varied after {MAX_TRIALS} trials: try a longer --step"
         return rate, ""
 
     async def _affordable_rate(self) -> float:
@@ -164,25 +165,25 @@ class _Search:
         left = (await dataset.space()).left if plan.write_share else None
         if left is None:
             return inf
-        room = left - self._untouched_bytes - stored_bytes(len(dataset.keys), dataset.seeded_bytes)
+        room = left - self._quota_left_to_others_bytes - stored_bytes(len(dataset.keys), dataset.seeded_bytes)
         room -= stored_bytes(plan.workload.seeded_keys, plan.value_bytes)
         return room / max(1, stored_bytes(planned_writes(plan), plan.value_bytes))
 
-    def _step(self, rate: int, number: int = 1) -> Step:
+    def _step(self, rate: int, number: int = 1) -> SeriesStep:
         settings, scenario = self._session.settings, self._scenario
-        step = Step(
+        step = SeriesStep(
             f"trial {number}",
             step_stem(SeriesKind.CAPACITY, scenario.name, rate),
             self._step_s,
             faults=False,
             rate=rate,
-            warmup_s=max(settings.warmup_s, LEAST_WARMUP_S),
+            warmup_s=max(settings.warmup_s, MIN_WARMUP_S),
             objective=self._objective.thresholds,
         )
         needed = max(scenario.users, ceil(rate * max(IN_FLIGHT_S, 4 * self._objective.latency_s)) + 1)
         return replace(step, users=settings.users or min(needed, plan_for(self._session, scenario, step).users))
 
-    async def reset(self) -> None:
+    async def reset_data(self) -> None:
         self._session.phase(Phase.CLEANING, "back to the seeded state")
         await self._session.cluster.dataset.reset()
 
@@ -191,9 +192,9 @@ class _Search:
         session = self._session
         await session.cluster.wait_for_leader()
         if self._scenario.write_share > 0:
-            await self.reset()
+            await self.reset_data()
         deadline = session.clock() + session.settings.wait_s
-        while max(await self._single_requests()) > 3 * self._idle_s + self._objective.latency_s / 2:
+        while max(await self._single_requests()) > 3 * self._idle_latency_s + self._objective.latency_s / 2:
             if session.stopping():
                 raise StoppedError
             if session.clock() > deadline:
@@ -217,19 +218,19 @@ class _Search:
                 else cluster.client.get_entry(view.ready[turn % len(view.ready)], *key)
             )
             with contextlib.suppress(*RETRYABLE, StoppedError):
-                await unless_stopped(request, session.stop_asked)
+                await unless_stopped(request, session.stop_requested)
                 latencies[-1] = session.clock() - began
         return latencies
 
 
-def _must_end(result: ScenarioResult, found: Capacity) -> str:
+def _reason_to_end_search(result: ScenarioResult, found: Capacity) -> str:
     """Return why no further trial makes sense; empty if the search can go on."""
     for reason in verdict_of(result).reasons:
         if reason.code in (EXIT_LOST, EXIT_WORKERS):
             return reason.text
-    if sum(one.outcome is TrialOutcome.ELECTION for one in found.trials) >= MOST_ELECTIONS:
-        return f"the search ended after {MOST_ELECTIONS} elections"
+    if sum(one.outcome is TrialOutcome.ELECTION for one in found.trials) >= MAX_ELECTIONS:
+        return f"the search ended after {MAX_ELECTIONS} elections"
     if result.outcome.stopped_early:
         return "" if result.aborted else result.note
     unknown = [one for one in result.thresholds if one.state is ThresholdState.UNKNOWN]
-    return failure_words(unknown[0]) if unknown and not result.outcome.failures else ""
+    return threshold_failure_text(unknown[0]) if unknown and not result.outcome.failures else ""

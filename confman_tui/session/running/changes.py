@@ -55,11 +55,11 @@ def _change_settings(session: Session, **changes: Any) -> None:
         session.announce_configuration()
 
 
-def plan_drill(session: Session, kind: str, rounds: int) -> None:
+def set_drill_options(session: Session, kind: str, rounds: int) -> None:
     session.settings = replace(session.settings, fault=str(kind), rounds=rounds)
 
 
-def plan_sweep(session: Session, sizes: tuple[int, ...]) -> None:
+def set_sweep_sizes(session: Session, sizes: tuple[int, ...]) -> None:
     session.settings = replace(session.settings, entries=sizes)
 
 
@@ -86,16 +86,16 @@ async def choose_tier(session: Session, tier: str) -> None:
         session.announce_configuration()
         if dataset.claimed and not session.stopping():
             await session.seed()
-    session.rest()
+    session.report_idle()
 
 
-async def put_back(session: Session) -> None:
+async def reset_data(session: Session) -> None:
     """Remove what runs have written, back to the seeded state. Raises ClusterError if writes fail."""
     session.begin_activity()
     dataset = session.cluster.dataset
     if not (dataset.claimed or session.settings.read_only):
         session.notice("nothing has been written yet")
-        session.rest()
+        session.report_idle()
         return
     if dataset.seeded:
         await session.require_agreement()
@@ -105,7 +105,7 @@ async def put_back(session: Session) -> None:
         await session.seed()
     if not session.stopping():
         session.notice(f"the data is as it was seeded: {len(dataset.keys):,} keys")
-    session.rest()
+    session.report_idle()
 
 
 async def remove_leftovers(session: Session) -> None:
@@ -114,4 +114,4 @@ async def remove_leftovers(session: Session) -> None:
     session.phase(Phase.CLEANING, "data of earlier runs")
     await session.cluster.dataset.remove_leftovers()
     if session.interactive:
-        session.rest()
+        session.report_idle()

@@ -11,8 +11,8 @@ from confman_tui.checks.reads.finding import check_reads, read_promise
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.leader_requests import LeaderRequests
-from confman_tui.history.finding import Finding, Status
-from confman_tui.results.files.history_file import save_history, truncation
+from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.results.files.history_file import save_history, truncation_finding
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.task_errors import locustfile_finding
@@ -21,7 +21,7 @@ from confman_tui.session.running.fault_conductor import wait_for_recovery
 from confman_tui.session.running.write_check import verify_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.session.target.connection import Connection
+from confman_tui.session.target.connection import ClusterConnection
 from confman_tui.session.watch.unlisted import UnlistedMembers
 from confman_tui.settings.workload import OperationKind
 
@@ -41,16 +41,16 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         session.phase(Phase.VERIFYING, run.streams.name)
         await run.streams.finish(session.stop_verifying, session.settings.wait_s)
     cluster.monitor.drain()
-    log, started = cluster.monitor.stop_booking(), outcome.started - run.plan.warmup_s
+    log, started = cluster.monitor.stop_recording(), outcome.started - run.plan.warmup_s
     await wait_for_recovery(session)
-    lost = [(one.origin, one.old_leader or "") for one in run.account.elections]
+    lost = [(one.origin, one.old_leader or "") for one in run.timeline.elections]
     history = RunHistory(log, tuple(cluster.incidents.faults), started, outcome.ended, run.plan.access.system, lost)
     # if the program is ending, this returns at once and reports that the writes were not checked
     verification = await verify_run(session, run, history) if run.plan.write_share > 0 else None
     # the swaps that a lost worker never reported would look like doubled updates
     if run.plan.key_space is not None and OperationKind.CAS in run.plan.workload.mix and not outcome.invalid:
         requests = LeaderRequests(
-            lambda: cluster.monitor.view.write_endpoint, session.stop_verifying, patience_s=session.settings.wait_s
+            lambda: cluster.monitor.view.write_endpoint, session.stop_verifying, stall_timeout_s=session.settings.wait_s
         )
         log.extend(await read_counters(cluster.client, requests, run.plan.key_space))
     # checks may compute for seconds, which must not block the session
@@ -59,8 +59,8 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         await UnlistedMembers().check(cluster)
         await cluster.monitor.settled_health(session.stop_verifying.is_set)
     members += _member_problems(cluster, run, outcome.started)
-    if not (run.faults.cycles or cluster.incidents.tracker.log.open()):
-        members += gray_failures(run.account.watched.health)
+    if not (run.faults.cycles or cluster.incidents.tracker.log.unrecovered()):
+        members += gray_failures(run.timeline.watched.health)
     findings += filter(None, _cluster_findings(run, started, outcome.ended, members))
     findings += [locustfile_finding(outcome)] if run.plan.workload.locustfile else []
     reads = None
@@ -71,7 +71,7 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         findings.append(finding)
     try:
         if run.folder is not None and not await asyncio.to_thread(save_history, run.folder.path, history):
-            findings.append(truncation(Status.WARNING))
+            findings.append(truncation_finding(FindingStatus.WARNING))
     except ResultsError as error:
         run.report_unwritten(str(error))
     for finding in findings:
@@ -81,16 +81,16 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         verification,
         cluster.dataset.registry_files,
         reads_verdict=reads,
-        ended_as_meant=open_ended and not session.stop_asked.is_set(),
+        ended_as_meant=open_ended and not session.stop_requested.is_set(),
         interrupted=session.interrupted,
     )
 
 
 def _member_problems(
-    cluster: Connection, run: ScenarioRun, began: float, *, disturbed: bool = False
+    cluster: ClusterConnection, run: ScenarioRun, began: float, *, disturbed: bool = False
 ) -> list[tuple[str, str]]:
     """List what is wrong with the members now, apart from our own faults."""
-    view, unrecovered = cluster.monitor.view, cluster.incidents.tracker.log.open()
+    view, unrecovered = cluster.monitor.view, cluster.incidents.tracker.log.unrecovered()
     faulted = {node for cycle in (*unrecovered, *run.faults.cycles) if not cycle.problem for node in cycle.fault.nodes}
     health = cluster.monitor.health.tracker.assess(view)
     return list(member_problems(health, view, began, faulted, disturbed=disturbed or bool(unrecovered)))
@@ -100,9 +100,9 @@ def _cluster_findings(
     run: ScenarioRun, started: float, ended: float, members: list[tuple[str, str]]
 ) -> list[Finding | None]:
     """Return the findings that come from monitoring the cluster rather than from the operations."""
-    open_outages = [one.seconds for one in run.account.outages(started, ended) if one.lasting]
+    open_outages = [one.seconds for one in run.timeline.outages(started, ended) if one.lasting]
     return [
-        run.faults.finding(run.account.elections),
-        alarms_finding(run.account.watched.health),
+        run.faults.finding(run.timeline.elections),
+        alarms_finding(run.timeline.watched.health),
         end_state_finding(run.faults.other_nodes_down(), max(open_outages, default=0.0), members),
     ]

@@ -12,32 +12,32 @@ from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, Fault
-from confman_tui.cluster.states import STATE_WORDS
+from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import EXIT_WORKERS, ClusterError, UsageError
-from confman_tui.faults.confirmation import preview_drill, restart_order, unconfirmed
+from confman_tui.faults.confirmation import confirmation_required_error, preview_drill, restart_order
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.node_return import NodeRecovery
 from confman_tui.faults.quorum import why_never_safe
 from confman_tui.faults.report import CHECK as FAULTS
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.thresholds.words import count_words
-from confman_tui.results.verdict import BOUND, in_order, of_load, verdict_of
+from confman_tui.results.thresholds.words import threshold_count_text
+from confman_tui.results.verdict import GENERATOR_BOUND, drill_load_reasons, verdict_from_reasons, verdict_of
 from confman_tui.session.events import DrillEnded, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
 from confman_tui.session.running.conclusion import conclude
 from confman_tui.session.running.drill_rounds import run_rounds
-from confman_tui.session.running.drill_rules import LEAST_RATE, DrillPlan, nodes_down
+from confman_tui.session.running.drill_rules import MIN_WRITES_PER_S, DrillPlan, nodes_down
 from confman_tui.session.running.preflight import preflight
-from confman_tui.session.running.runs import announce, new_run, plan_for, under_way
+from confman_tui.session.running.runs import announce_run, as_current_run, new_run, plan_for
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.session.target.existing_data import refuse_writes
 from confman_tui.settings.fault_kinds import ROLLING_RESTART, drill_kind
 from confman_tui.settings.scenarios import DRILL_NAME
 
-ALL_UP_S = 5.0
+NODES_UP_TIMEOUT_S = 5.0
 STALL_REPORTED_S = 3.0
 """Time for a retry after the last timeout, and for the second that reports it."""
 LOAD_SETTLES_S = 0.5
@@ -53,9 +53,9 @@ async def run_drill(session: Session) -> DrillEnded | None:
     load = session.settings.drill_scenario
     refuse_writes(session.settings.read_only, (load.name,))
     rate = session.settings.rate or load.rate
-    if load.workload.name and rate and 0 < rate * load.write_share < LEAST_RATE:
+    if load.workload.name and rate and 0 < rate * load.write_share < MIN_WRITES_PER_S:
         sent = f"{load.name} sends {rate * load.write_share:.2g}"
-        raise UsageError(f"a drill needs at least {LEAST_RATE:g} writes per second, but {sent}; raise --rate")
+        raise UsageError(f"a drill needs at least {MIN_WRITES_PER_S:g} writes per second, but {sent}; raise --rate")
     if not load.write_share:
         raise UsageError(
             f"a drill measures write downtime, but {load.name} only reads; give it an operation that writes"
@@ -64,18 +64,18 @@ async def run_drill(session: Session) -> DrillEnded | None:
     plan = await _plan(session)
     run = await _prepare(session)
     ended: DrillEnded | None = None
-    if run is not None and await run.streams.start(session.stop_asked):
+    if run is not None and await run.streams.start(session.stop_requested):
         rounds = f"{plan.rounds} round{'s' if plan.rounds != 1 else ''} of {plan.kind}"
         session.phase(Phase.DRILL, f"rolling restart of {plan.rounds} members" if plan.members else rounds)
-        announce(session, run)
+        announce_run(session, run)
         cluster = LoadedCluster(session, run)
-        with under_way(session, run):
-            ended = await _drill_under_load(cluster, plan, session.stop_asked)
-        ended = with_load(ended, cluster.result)
+        with as_current_run(session, run):
+            ended = await _drill_under_load(cluster, plan, session.stop_requested)
+        ended = with_load_verdict(ended, cluster.result)
         run.writer.drill(ended)
         session.drill, session.drill_load = ended, cluster.result
         session.emit(ended)
-    session.rest()
+    session.report_idle()
     return ended
 
 
@@ -98,15 +98,17 @@ async def _plan(session: Session) -> DrillPlan:
     """Plan the drill, and refuse an impossible or unsafe one before the first write. Raises as `run_drill` does."""
     settings, monitor, injector = session.settings, session.cluster.monitor, session.cluster.incidents.injector
     plan = DrillPlan(settings.rounds, drill_kind(settings.fault), settings.max_unavailable_s)
-    if why := injector.means.why_no_drill(settings.fault):
+    if why := injector.means.why_drill_unsupported(settings.fault):
         raise UsageError(f"--fault {settings.fault}: {why}")
     with contextlib.suppress(StoppedError):
-        await unless_stopped(monitor.wait_for(lambda view: not nodes_down(view), ALL_UP_S), session.stop_asked, 0.0)
+        await unless_stopped(
+            monitor.wait_for(lambda view: not nodes_down(view), NODES_UP_TIMEOUT_S), session.stop_requested, 0.0
+        )
     leader = await session.cluster.wait_for_leader()
     if leader is None or session.stopping():
         return plan
     if down := nodes_down(monitor.view):
-        which = " and ".join(f"{node.node} ({STATE_WORDS[node.state]})" for node in down)
+        which = " and ".join(f"{node.node} ({STATE_TEXT[node.state]})" for node in down)
         raise ClusterError(f"a drill needs every node, and it lacks {which}: bring it back first")
     if settings.fault == ROLLING_RESTART:
         members = tuple(restart_order(injector))
@@ -120,8 +122,8 @@ async def _plan(session: Session) -> DrillPlan:
     if preview.needs_confirmation and not session.interactive:  # the TUI has asked in a dialog
         if preview.warning:
             session.notice(preview.warning, Level.WARNING)
-        if injector.means.elsewhere and not settings.yes:
-            raise unconfirmed("This drill", preview.commands)
+        if injector.means.injects_by_command and not settings.yes:
+            raise confirmation_required_error("This drill", preview.commands)
         session.notice("\n  ".join(("this drill runs, in this order:", *preview.commands)))
     return plan
 
@@ -142,7 +144,7 @@ class LoadedCluster:
     def start_load(self) -> None:
         run = self._run
         plan = self._recording.enter_context(run.recording())
-        future = self._session.engine.run(plan, on_sample=run.post_sample, observer=self._monitor.book)
+        future = self._session.engine.run(plan, on_sample=run.post_sample, observer=self._monitor.recorder)
         self._load = asyncio.wrap_future(future)
 
     async def end_load(self) -> None:
@@ -159,7 +161,7 @@ class LoadedCluster:
 
     @property
     def writes(self) -> WriteStream:
-        return self._monitor.book.stream
+        return self._monitor.recorder.stream
 
     @property
     def stopping(self) -> bool:
@@ -172,14 +174,14 @@ class LoadedCluster:
     def election_of(self, fault: Fault) -> Election | None:
         return next((held for held in self._incidents.elections if held.fault == fault), None)
 
-    def unfinished(self) -> Election | None:
-        return self._incidents.unfinished()
+    def current_election(self) -> Election | None:
+        return self._incidents.current_election()
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
 
-    def return_of(self, ended: Fault) -> NodeReturn | None:
-        return self._incidents.return_of(ended)
+    def recovery_after(self, ended: Fault) -> NodeRecovery | None:
+        return self._incidents.recovery_after(ended)
 
     async def stall_since(self, began: float, *, wait: bool) -> ClientStall | None:
         stalls, ended = self._incidents.stalls, self.now()
@@ -216,15 +218,15 @@ async def _drill_under_load(cluster: LoadedCluster, plan: DrillPlan, stop: async
             await cluster.end_load()
 
 
-def with_load(ended: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
+def with_load_verdict(ended: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
     """Return the drill's result with the results and verdict of its load added."""
     if load is None:
         return ended
-    found = of_load(load)
+    found = drill_load_reasons(load)
     said = [ended.verdict]
     said += [f"{one.check}: {one.summary}" for one in load.findings if one.check == READS]
-    said += [one.text for one in verdict_of(load).reasons if one.code == EXIT_WORKERS or one.word == BOUND]
-    said += [words] if (words := count_words(load.thresholds)) else []
+    said += [one.text for one in verdict_of(load).reasons if one.code == EXIT_WORKERS or one.word == GENERATOR_BOUND]
+    said += [words] if (words := threshold_count_text(load.thresholds)) else []
     return replace(
         ended,
         requests=load.outcome.requests,
@@ -237,5 +239,5 @@ def with_load(ended: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
         reads_verdict=load.reads_verdict,
         availability=load.availability,
         verdict="; ".join(said),
-        reasons=in_order([*ended.reasons, *found]).reasons,
+        reasons=verdict_from_reasons([*ended.reasons, *found]).reasons,
     )

@@ -11,14 +11,14 @@ from typing import Protocol
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, Fault
-from confman_tui.cluster.states import STATE_WORDS
+from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import ClusterError
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.fault_log import early_return
+from confman_tui.faults.fault_log import external_undo
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.faults.node_return import NodeReturn
+from confman_tui.faults.node_return import NodeRecovery
 from confman_tui.faults.quorum import quorum_risk
-from confman_tui.faults.report import failed_to_return, leaderless_text, no_effect_text, no_return_text
+from confman_tui.faults.report import failed_to_recover, leaderless_text, no_effect_text, no_recovery_text
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import DrillEnded, DrillRound
@@ -36,9 +36,9 @@ from confman_tui.settings.fault_kinds import PARTIAL, UNDONE_BY
 from confman_tui.settings.scenarios import DRILL_NAME
 
 _CHECK_EVERY_S = 0.05
-KEPT_LEADER_S = 10.0
+LEADER_SURVIVES_S = 10.0
 """With impaired links (`PARTIAL`), no election is expected once the leader has lasted this long."""
-COST_LIMIT_S = 10.0
+RECOVERY_COST_WAIT_S = 10.0
 """The minimum wait after a recovery for its cost to clients to be measured."""
 DOWN_S = 2.0
 """How long a rolling restart leaves a member down, to see that the others accept writes without it."""
@@ -63,11 +63,11 @@ class DrillHost(Protocol):
     def election_of(self, fault: Fault) -> Election | None:
         """Return the election caused by this fault, once it is over, with its latest metrics."""
 
-    def unfinished(self) -> Election | None: ...
+    def current_election(self) -> Election | None: ...
 
     async def sleep(self, seconds: float) -> None: ...
 
-    def return_of(self, ended: Fault) -> NodeReturn | None:
+    def recovery_after(self, ended: Fault) -> NodeRecovery | None:
         """Return the recovery that followed this undo, as far as it is known."""
 
     async def stall_since(self, began: float, *, wait: bool) -> ClientStall | None:
@@ -91,7 +91,7 @@ async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
         host.round_ended(drill.done[-1])
     verification, faults = await host.finish(drill.skipped)
     verdict, reasons = drill_verdict(
-        drill.done, verification, plan, drill.gone, drill.unrecovered, host.stopping, faults
+        drill.done, verification, plan, drill.lost_node_text, drill.unrecovered, host.stopping, faults
     )
     limit = limit_finding(drill.done, plan, drill.unrecovered)
     return DrillEnded(tuple(drill.done), verification, verdict, tuple(reasons), findings=(limit,) if limit else ())
@@ -105,7 +105,7 @@ class _Rounds:
         self.skipped: list[str] = []
         """Why rounds had no fault."""
         self.halted = False
-        self.gone: str | None = None
+        self.lost_node_text: str | None = None
         """A node that went down through no fault of ours and stayed down, in a sentence."""
         self.unrecovered = 0
         """Number of rounds in which writes did not resume within the limit."""
@@ -119,7 +119,7 @@ class _Rounds:
         try:
             cycle = await self._inject()
         except FaultRefusedError as error:
-            if not (self._host.stopping or self.gone):
+            if not (self._host.stopping or self.lost_node_text):
                 self.skipped.append(f"round {number} was skipped: {error}")
             self.halted = self.halted or bool(self._plan.members)
             return DrillRound(number, self._plan.rounds, None, False, str(error), None)
@@ -128,7 +128,7 @@ class _Rounds:
             resumed = cycle.effect_at is not None and await self._writes_resume(cycle)
         finally:
             await self._undo(cycle)
-        back = await self._recovery(cycle)
+        back = await self._wait_for_recovery(cycle)
         harmful = cycle.leaderless_s is not None or (bool(self._plan.members) and not resumed)
         self.halted = harmful or cycle.recovered_at is None
         stall = await self._host.stall_since(cycle.fault.at, wait=not self.halted)
@@ -140,16 +140,16 @@ class _Rounds:
         host, plan = self._host, self._plan
         began = host.now()
         while not host.stopping:
-            if not self._why_not_now():
+            if not self._why_not_ready_to_inject():
                 target = "the next member" if plan.members else "the leader"
-                await host.tracker.expect(plan.kind, target, [self._target()], by=DRILL_NAME)
-            if not (why := self._why_not_now()) and not host.stopping:
+                await host.tracker.prepare(plan.kind, target, [self._target()], by=DRILL_NAME)
+            if not (why := self._why_not_ready_to_inject()) and not host.stopping:
                 self.halted = True  # if it is refused in a steady state, it always will be
                 host.tracker.cause(plan.kind, self._target(), DRILL_NAME)
                 return self._log.cycles[-1]
-            self.gone = self._down_too_long(began)
-            if self.gone or host.now() - began >= plan.steady_limit_s:
-                self.halted = self.gone is not None
+            self.lost_node_text = self._down_too_long(began)
+            if self.lost_node_text or host.now() - began >= plan.steady_limit_s:
+                self.halted = self.lost_node_text is not None
                 raise FaultRefusedError(f"no steady state within {host.now() - began:.0f} s: {why}")
             await host.sleep(_CHECK_EVERY_S)
         raise FaultRefusedError("stopped")
@@ -160,7 +160,7 @@ class _Rounds:
         restarted = {round_.fault.node for round_ in self.done if round_.fault is not None}
         return next((node for node in self._plan.members if node not in restarted and node != leader), leader)
 
-    def _why_not_now(self) -> str:
+    def _why_not_ready_to_inject(self) -> str:
         unsteady = why_not_steady(self._log.view, self._host.writes, self._plan, self._host.now())
         return unsteady or quorum_risk(self._log, self._plan.kind, self._target())
 
@@ -168,7 +168,7 @@ class _Rounds:
         for node in nodes_down(self._log.view):
             held = self._host.now() - max(began, node.since or began)
             if held >= self._plan.down_limit_s:
-                return f"{node.node} did not come back: {STATE_WORDS[node.state]} for {held:.0f} s"
+                return f"{node.node} did not come back: {STATE_TEXT[node.state]} for {held:.0f} s"
         return None
 
     async def _writes_resume(self, cycle: FaultCycle) -> bool:
@@ -181,12 +181,12 @@ class _Rounds:
         def resumed() -> bool:
             if plan.members:
                 down_since = max(cycle.observed.at, cycle.finished_at or host.now())
-                return host.unfinished() is None and (host.writes.settled_until or 0.0) > down_since + DOWN_S
+                return host.current_election() is None and (host.writes.last_processed_ack or 0.0) > down_since + DOWN_S
             return election_has("first_write_s")
 
         # The leader may be kept, which is not a failure.
         if plan.kind in PARTIAL and not await self._wait(
-            lambda: resumed() or host.unfinished() is not None, KEPT_LEADER_S
+            lambda: resumed() or host.current_election() is not None, LEADER_SURVIVES_S
         ):
             return False
         if not await self._wait(lambda: resumed() or cycle.leaderless_s is not None, plan.recovery_limit_s):
@@ -201,48 +201,50 @@ class _Rounds:
     async def _undo(self, cycle: FaultCycle) -> None:
         """Even after a stop, wait for the fault's command: a restart that overtakes it leaves the node down."""
         deadline = self._host.now() + COMMAND_LIMIT_S
-        while cycle.standing and not cycle.can_undo and self._host.now() < deadline:
+        while cycle.needs_undo and not cycle.can_undo and self._host.now() < deadline:
             await self._host.sleep(_CHECK_EVERY_S)
-        if cycle.standing:
+        if cycle.needs_undo:
             with suppress(FaultRefusedError):  # a supervisor may still bring it back
                 self._host.tracker.cause(UNDONE_BY[cycle.fault.kind], cycle.node, DRILL_NAME)
 
-    async def _recovery(self, cycle: FaultCycle) -> NodeReturn | None:
+    async def _wait_for_recovery(self, cycle: FaultCycle) -> NodeRecovery | None:
         """Wait until the node has caught up and votes, or is overdue, and then for what its recovery cost."""
         host, limit_s = self._host, cycle.limits.recovery_s
         if not await self._wait(lambda: not cycle.open or cycle.ended_at is not None, limit_s) and not host.stopping:
-            why = host.tracker.injector.means.why_not(UNDONE_BY[cycle.fault.kind])
+            why = host.tracker.injector.means.why_unsupported(UNDONE_BY[cycle.fault.kind])
             cycle.overdue = f"still down after {limit_s:.0f} s" + (f", and {why}" if why else "")
         await self._wait(lambda: not cycle.recovering, COMMAND_LIMIT_S + 2 * limit_s)
-        ended = early_return(cycle) or cycle.undo
+        ended = external_undo(cycle) or cycle.undo
         if ended is None or cycle.problem:
             return None
         if cycle.recovered_at is not None and not cycle.undo_problem:
-            left_s = max(COST_LIMIT_S, ended.at + limit_s - host.now()) if cycle.was_voter else 0.0
-            await self._wait(lambda: (back := host.return_of(ended)) is not None and back.over, left_s)
-            back = host.return_of(ended)
+            left_s = max(RECOVERY_COST_WAIT_S, ended.at + limit_s - host.now()) if cycle.was_voter else 0.0
+            await self._wait(lambda: (back := host.recovery_after(ended)) is not None and back.over, left_s)
+            back = host.recovery_after(ended)
             # Without log indexes, only a read shows that the member has caught up.
             unproven = not cycle.missed_index and back is not None and back.caught_up_s is None and not back.over
             if self._plan.members and cycle.was_voter and unproven and not host.stopping:
                 cycle.recovered_at = None
                 cycle.overdue = f"still without the latest writes after {host.now() - ended.at:.0f} s"
-        return host.return_of(ended)
+        return host.recovery_after(ended)
 
-    def _result(self, number: int, cycle: FaultCycle, resumed: bool, back: NodeReturn | None) -> DrillRound:
+    def _result(self, number: int, cycle: FaultCycle, resumed: bool, back: NodeRecovery | None) -> DrillRound:
         host, fault = self._host, cycle.observed
-        election = host.election_of(cycle.fault) or host.unfinished()
+        election = host.election_of(cycle.fault) or host.current_election()
         if election is not None and election.fault != cycle.fault:
             election = None
-        reason = self._why_unchecked(cycle, election, resumed)
+        reason = self._why_inconclusive(cycle, election, resumed)
         origin, until = fault.at, DOWN_S
         if election is not None:
             origin, until = election.origin, max(election.first_write_s or 0.0, election.recover90_s or 0.0)
         end = min(origin + min(until + _AFTER_S, _GRAPH_S), host.now() - WRITES_LAG_S)
-        graph = tuple((round(at - origin, 3), n) for at, n in host.writes.history.per_tenth(origin - _BEFORE_S, end))
+        graph = tuple(
+            (round(at - origin, 3), n) for at, n in host.writes.history.counts_per_bin(origin - _BEFORE_S, end)
+        )
         result = DrillRound(number, self._plan.rounds, fault, not reason, reason, election, graph, back=back)
         result = replace(result, began=cycle.fault.at, ended=host.now(), was_leader=cycle.was_leader)
-        if failed_to_return(cycle):
-            result = replace(result, no_return=no_return_text(cycle))
+        if failed_to_recover(cycle):
+            result = replace(result, no_return=no_recovery_text(cycle))
         elif cycle.recovered_at is not None and cycle.caught_up_at is not None and cycle.ended_at is not None:
             return_s = (back.total_s if back else None) or cycle.caught_up_at - cycle.ended_at
             votes_s = max(return_s, cycle.recovered_at - cycle.ended_at) if cycle.was_voter else None
@@ -256,7 +258,7 @@ class _Rounds:
             result = replace(result, downtime=(downtime_s, sum((one.uncertainty_s for one in windows), 0.0)))
         return result
 
-    def _why_unchecked(self, cycle: FaultCycle, election: Election | None, resumed: bool) -> str:
+    def _why_inconclusive(self, cycle: FaultCycle, election: Election | None, resumed: bool) -> str:
         plan = self._plan
         if resumed:
             if election is None or not too_uncertain(election):
@@ -269,7 +271,7 @@ class _Rounds:
         if cycle.effect_at is None:
             return no_effect_text(cycle)
         if election is None and plan.kind in PARTIAL:
-            return f"no election within {KEPT_LEADER_S:g} s: the leader was kept despite impaired links"
+            return f"no election within {LEADER_SURVIVES_S:g} s: the leader was kept despite impaired links"
         missing = "election was seen" if election is None and cycle.was_leader else "write was acknowledged"
         return f"no {missing} within {plan.recovery_limit_s:g} s of the fault"
 

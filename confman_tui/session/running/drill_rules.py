@@ -6,29 +6,29 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from confman_tui.checks.downtime import CHECK as DOWNTIME
-from confman_tui.checks.durability.finding import broken_words
+from confman_tui.checks.durability.finding import violations_text
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, FaultKind
-from confman_tui.cluster.states import NO_ANSWER_STATES, STATE_WORDS, WELL_STATES, ClusterView, NodeView
-from confman_tui.core.errors import EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE, EXIT_UNJUDGED, ExitReason
+from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeView
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.faults.report import NOT_BACK
-from confman_tui.history.finding import Finding, Status
+from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.statistics.drill_rounds import downtimes, summary_of
-from confman_tui.results.verdict import NO_ROUND, of_writes
+from confman_tui.results.statistics.drill_rounds import downtimes, drill_metric_texts
+from confman_tui.results.verdict import NO_ROUND, durability_reasons
 from confman_tui.session.events import DrillRound
 from confman_tui.settings.scenarios import DRILL_NAME
 
-LEAST_RATE = 5.0
+MIN_WRITES_PER_S = 5.0
 """A round needs this rate of acknowledged writes to count."""
 STEADY_SHARE = 0.4
 """The rate of writes is steady if no second before the fault differs from the mean by more than this share."""
-MOST_UNCERTAIN_S = 1.0
+MAX_UNCERTAINTY_S = 1.0
 """A round is inconclusive if its shortest and longest possible write downtime differ by more than this."""
-UNCERTAIN_SHARE = 0.4
+MAX_UNCERTAINTY_SHARE = 0.4
 """The same limit as a share of the write downtime."""
-LEAST_UNCERTAIN_S = 0.3
+ALWAYS_ALLOWED_UNCERTAINTY_S = 0.3
 """Retrying clients make pauses of this length anyway."""
 WRITES_LAG_S = 0.3
 """Acknowledgements younger than this may not have been drained yet."""
@@ -57,15 +57,15 @@ class DrillPlan:
 
 
 def nodes_down(view: ClusterView) -> tuple[NodeView, ...]:
-    return tuple(node for node in view.present if node.state in NO_ANSWER_STATES)
+    return tuple(node for node in view.present if node.state in NO_RESPONSE_STATES)
 
 
 def why_not_steady(view: ClusterView, writes: WriteStream, plan: DrillPlan, now: float) -> str:
     """Return why the cluster's state is not steady; empty if it is."""
     names = short_names(node.node for node in view.nodes)
     for node in view.present:
-        if node.state not in WELL_STATES:
-            return f"{names[node.node]} is {STATE_WORDS[node.state]}"
+        if node.state not in HEALTHY_STATES:
+            return f"{names[node.node]} is {STATE_TEXT[node.state]}"
     if view.leader is None:
         return view.why_no_leader
     for node in view.present:
@@ -75,10 +75,10 @@ def why_not_steady(view: ClusterView, writes: WriteStream, plan: DrillPlan, now:
         return f"{names.get(view.leader, view.leader)} has led for less than {plan.steady_s:g} s"
     seconds = max(1, round(plan.steady_s))
     end = now - WRITES_LAG_S
-    rates = [writes.history.between(end - back - 1, end - back) for back in range(seconds)]
+    rates = [writes.history.count_between(end - back - 1, end - back) for back in range(seconds)]
     mean = sum(rates) / seconds
-    if mean < LEAST_RATE:
-        return f"too few writes: {mean:.1f} acknowledged per second, at least {LEAST_RATE:g} are needed"
+    if mean < MIN_WRITES_PER_S:
+        return f"too few writes: {mean:.1f} acknowledged per second, at least {MIN_WRITES_PER_S:g} are needed"
     # A rolling restart does not compare throughput, so it only needs writes to flow.
     steady = mean * (1 - STEADY_SHARE) <= min(rates) and max(rates) <= mean * (1 + STEADY_SHARE)
     if not (min(rates) > 0 if plan.members else steady):
@@ -88,8 +88,8 @@ def why_not_steady(view: ClusterView, writes: WriteStream, plan: DrillPlan, now:
 
 def too_uncertain(election: Election) -> bool:
     """Return whether too few writes were tried to measure the write downtime precisely."""
-    allowed = max(LEAST_UNCERTAIN_S, UNCERTAIN_SHARE * (election.without_writes_s or 0.0))
-    return 2 * election.write_uncertainty_s > min(MOST_UNCERTAIN_S, allowed)
+    allowed = max(ALWAYS_ALLOWED_UNCERTAINTY_S, MAX_UNCERTAINTY_SHARE * (election.without_writes_s or 0.0))
+    return 2 * election.write_uncertainty_s > min(MAX_UNCERTAINTY_S, allowed)
 
 
 def drill_verdict(
@@ -106,7 +106,7 @@ def drill_verdict(
     ``gone`` describes a node that went down by itself and stayed down. ``unrecovered`` counts the rounds in which
     writes did not resume. ``faults`` says whether each fault took effect and each node recovered.
     """
-    progress, *parts = summary_of(rounds)
+    progress, *parts = drill_metric_texts(rounds)
     limit, unchecked = limit_finding(rounds, plan, unrecovered), sum(not round_.judged for round_ in rounds)
     reasons = [finding.reason for finding in (faults, limit) if finding is not None and finding.reason is not None]
     if gone is not None:
@@ -115,15 +115,17 @@ def drill_verdict(
         parts.append(limit.summary)
     parts += [reason.text for reason in reasons]
     if unchecked == len(rounds):
-        reasons.append(ExitReason(EXIT_UNJUDGED if stopped else EXIT_NO_SUCCESS, "no round could be checked", NO_ROUND))
+        reasons.append(
+            ExitReason(EXIT_INCONCLUSIVE if stopped else EXIT_NO_SUCCESS, "no round could be checked", NO_ROUND)
+        )
     elif unchecked and not stopped:
         text = f"{unchecked} of {len(rounds)} rounds could not be checked"
         reasons.append(ExitReason(EXIT_OK, text, "rounds not checked"))
     if len(rounds) < plan.rounds and not stopped and not any(reason.code for reason in reasons):
-        reasons.append(ExitReason(EXIT_UNJUDGED, f"halted after {len(rounds)} of {plan.rounds} rounds", "halted"))
+        reasons.append(ExitReason(EXIT_INCONCLUSIVE, f"halted after {len(rounds)} of {plan.rounds} rounds", "halted"))
     if verification is not None:
-        reasons += of_writes(verification)
-    sentence = "; ".join([progress + " (stopped)" * stopped, *parts, _of_writes(verification)])
+        reasons += durability_reasons(verification)
+    sentence = "; ".join([progress + " (stopped)" * stopped, *parts, _verification_text(verification)])
     return sentence, [replace(reason, text=f"{DRILL_NAME}: {reason.text}") for reason in reasons]
 
 
@@ -142,17 +144,17 @@ def limit_finding(rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered: in
         text = f"the limit of {limit:g} s could not be checked in {len(rounds) - len(gaps)} {of_all}"
         brief = "downtime limit not checked"
     else:
-        return Finding(DOWNTIME, Status.PASSED, f"within the limit of {limit:g} s in every round")
-    return Finding(DOWNTIME, Status.FAILED, text, EXIT_UNAVAILABLE, brief)
+        return Finding(DOWNTIME, FindingStatus.PASSED, f"within the limit of {limit:g} s in every round")
+    return Finding(DOWNTIME, FindingStatus.FAILED, text, EXIT_UNAVAILABLE, brief)
 
 
-def _of_writes(verification: Verification | None) -> str:
+def _verification_text(verification: Verification | None) -> str:
     if verification is None:
         return "writes not verified"
     among = f" among the {verification.checked} that were read back"
     if verification.failed:
-        return broken_words(verification)
-    if not verification.judged:
-        return f"writes not verified ({verification.note})" if verification.missed else "writes not verified"
+        return violations_text(verification)
+    if not verification.conclusive:
+        return f"writes not verified ({verification.note})" if verification.inconclusive else "writes not verified"
     words = "no acknowledged write lost" if not verification.stale else f"{verification.stale} stale writes"
     return words + among * (verification.checked < verification.acknowledged)

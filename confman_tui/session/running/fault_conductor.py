@@ -25,10 +25,10 @@ from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTra
 from confman_tui.session.saving.run_faults import BY_SCHEDULE, RunFaults
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.settings.fault_kinds import AWAY, ENDS_PROCESS, UNDONE_BY
+from confman_tui.settings.fault_kinds import ENDS_PROCESS, REMOVES_NODE, UNDONE_BY
 from confman_tui.settings.fault_schedule import ALL, FOLLOWER, LEADER, MAJORITY, FaultStep
 
-EXPECTED_S = 1.0
+FAST_POLLING_LEAD_S = 1.0
 """Fast polling starts this many seconds before a fault, so that the fault itself is not delayed."""
 _CHECK_EVERY_S = 0.02
 _GRACE_S = 2.0
@@ -36,7 +36,7 @@ _GRACE_S = 2.0
 
 
 @dataclass(slots=True)
-class _Held:
+class _ActiveFault:
     """A fault that the schedule has yet to undo."""
 
     cycle: FaultCycle
@@ -46,9 +46,9 @@ class _Held:
     """Whether ``revive`` or the end of the run has cut it short."""
 
     @property
-    def due(self) -> float:
+    def undo_at(self) -> float:
         """When to undo the fault; infinite while that is unknown."""
-        if not (self.cycle.can_undo and self.cycle.standing):
+        if not (self.cycle.can_undo and self.cycle.needs_undo):
             return inf
         began = self.cycle.effect_at or inf
         if self.cycle.fault.kind not in ENDS_PROCESS:
@@ -74,56 +74,58 @@ class FaultConductor:
         self._now = clock
         self._sleep = sleep
         self._steps = deque(faults.schedule)
-        self._held: list[_Held] = []
-        self._obstacle = ""
+        self._active: list[_ActiveFault] = []
+        self._wait_reason = ""
         self._halted = False
 
     async def conduct(self, began: Callable[[], float | None]) -> None:
         """Carry out each step at its time; ``began`` returns when the run's first users started, once they have."""
-        if self._steps and self._steps[0].at_s < EXPECTED_S:
-            await self._expect(self._steps[0])
+        if self._steps and self._steps[0].at_s < FAST_POLLING_LEAD_S:
+            await self._prepare(self._steps[0])
         while (origin := began()) is None:
             await self._sleep(_CHECK_EVERY_S)
         while self._steps:
             step = self._steps[0]
-            await self._wait_until(origin + step.at_s - EXPECTED_S)
+            await self._wait_until(origin + step.at_s - FAST_POLLING_LEAD_S)
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(max(0.0, min(origin + step.at_s, self._next_undo()) - self._now())):
-                    await self._expect(step)
+                    await self._prepare(step)
             await self._wait_until(origin + step.at_s)
             if step.kind is None:
                 self._revive(step)
             else:
                 await self._inject(step, step.kind)
             self._steps.popleft()
-        while any(held.planned_end_s < inf for held in self._held):
-            await self._wait_until(self._now() + EXPECTED_S)
+        while any(active.planned_end_s < inf for active in self._active):
+            await self._wait_until(self._now() + FAST_POLLING_LEAD_S)
 
     async def finish(self, *, completed: bool) -> None:
         """Undo all faults, each once its command has taken effect; ``completed``: the run lasted as long as planned."""
         ended = self._faults.ended = self._now()
         ended_s = ended - (self._faults.began or ended)
         for step in self._steps:
-            if step.kind is not None and (completed or self._obstacle):
-                self._missed(step.kind, "", step, step.at_s, self._obstacle or "the run ended first")
-            self._obstacle = ""
+            if step.kind is not None and (completed or self._wait_reason):
+                self._report_missed(step.kind, "", step, step.at_s, self._wait_reason or "the run ended first")
+            self._wait_reason = ""
         self._steps.clear()
-        for held in self._held:
-            held.at_once, held.planned_end_s = True, min(held.planned_end_s, ended_s)
+        for active in self._active:
+            active.at_once, active.planned_end_s = True, min(active.planned_end_s, ended_s)
         self._undo_due()
-        while any(held.cycle.standing for held in self._held) and self._now() < ended + COMMAND_LIMIT_S:
+        while any(active.cycle.needs_undo for active in self._active) and self._now() < ended + COMMAND_LIMIT_S:
             await self._wait_until(self._now() + _CHECK_EVERY_S)
 
-    async def _expect(self, step: FaultStep) -> None:
+    async def _prepare(self, step: FaultStep) -> None:
         if step.kind is not None and not self._halted:
-            await self._tracker.expect(step.kind, step.target, nodes_of_step(self._log, step), by=BY_SCHEDULE)
+            await self._tracker.prepare(step.kind, step.target, nodes_of_step(self._log, step), by=BY_SCHEDULE)
 
     async def _wait_until(self, at: float) -> None:
         """Sleep, and undo the faults whose time is up meanwhile."""
         self._undo_due()
         while (now := self._now()) < at:
-            unknown = any(held.cycle.standing and not held.cycle.can_undo for held in self._held)
-            await self._sleep(min(at, self._next_undo(), now + (_CHECK_EVERY_S if unknown else EXPECTED_S)) - now)
+            unknown = any(active.cycle.needs_undo and not active.cycle.can_undo for active in self._active)
+            await self._sleep(
+                min(at, self._next_undo(), now + (_CHECK_EVERY_S if unknown else FAST_POLLING_LEAD_S)) - now
+            )
             self._undo_due()
 
     # -- injecting
@@ -131,39 +133,45 @@ class FaultConductor:
     async def _inject(self, step: FaultStep, kind: FaultKind) -> None:
         self._halted = self._halted or any(cycle.leaderless_s is not None for cycle in self._faults.cycles)
         if self._halted:
-            self._missed(kind, "", step, step.at_s, "the schedule was halted to keep the quorum")
+            self._report_missed(kind, "", step, step.at_s, "the schedule was halted to keep the quorum")
             return
         due = self._now()
         while obstacle := self._why_wait(step, kind, self._now() - due):
-            if not self._obstacle:
+            if not self._wait_reason:
                 self._warn(f"--faults: '{step}' is waiting: {obstacle}")
-            self._obstacle = obstacle
+            self._wait_reason = obstacle
             await self._wait_until(self._now() + _CHECK_EVERY_S)
-        self._obstacle, nodes = "", nodes_of_step(self._log, step)
+        self._wait_reason, nodes = "", nodes_of_step(self._log, step)
         if not nodes:
-            self._missed(kind, "", step, step.at_s, _missing(step))
+            self._report_missed(kind, "", step, step.at_s, _missing_target_text(step))
         for node in nodes:
-            if risk := self._accident(step, kind, node):
+            if risk := self._unintended_quorum_risk(step, kind, node):
                 self._halted = True
-                self._missed(kind, node, step, step.at_s, risk)
+                self._report_missed(kind, node, step, step.at_s, risk)
             elif self._request(kind, node, step, step.at_s):
-                self._held.append(_Held(self._log.cycles[-1], step, inf if step.for_s is None else step.ends_s))
+                self._active.append(
+                    _ActiveFault(self._log.cycles[-1], step, inf if step.for_s is None else step.ends_s)
+                )
 
     def _why_wait(self, step: FaultStep, kind: FaultKind, waited_s: float) -> str:
         """Return why the step is not possible now but may be soon; empty if waiting is pointless."""
         view, nodes = self._log.view, nodes_of_step(self._log, step)
-        overrunning = [held.cycle for held in self._held if held.cycle.standing and held.planned_end_s <= step.at_s]
-        returning = {cycle.node for cycle in (*overrunning, *(one for one in self._log.open() if one.recovering))}
+        overrunning = [
+            active.cycle for active in self._active if active.cycle.needs_undo and active.planned_end_s <= step.at_s
+        ]
+        returning = {
+            cycle.node for cycle in (*overrunning, *(one for one in self._log.unrecovered() if one.recovering))
+        }
         if not nodes:
-            can_elect = view.membership.spare_votes(set(view.answering) - unavailable(self._log).keys()) >= 0
-            return _missing(step) if returning or (LEADER in (step.target, step.peer) and can_elect) else ""
+            can_elect = view.membership.spare_votes(set(view.responding) - unavailable(self._log).keys()) >= 0
+            return _missing_target_text(step) if returning or (LEADER in (step.target, step.peer) and can_elect) else ""
         if step.target == MAJORITY and returning:
             return "a node is still recovering from an earlier fault"
-        if nodes[0] in returning and (nodes[0] not in view.answering or self._log.standing(nodes[0])):
+        if nodes[0] in returning and (nodes[0] not in view.responding or self._log.awaiting_undo(nodes[0])):
             return f"{nodes[0]} is still recovering from an earlier fault"
-        return self._accident(step, kind, nodes[0]) if returning or waited_s < _GRACE_S else ""
+        return self._unintended_quorum_risk(step, kind, nodes[0]) if returning or waited_s < _GRACE_S else ""
 
-    def _accident(self, step: FaultStep, kind: FaultKind, node: str) -> str:
+    def _unintended_quorum_risk(self, step: FaultStep, kind: FaultKind, node: str) -> str:
         """Return why the fault would cost the quorum although the schedule does not ask for that; else ""."""
         asked = self._asks_for_quorum_loss(step, node)
         return "" if asked else self._tracker.injector.quorum_risk(kind, node, peer_of_step(self._log, step))
@@ -171,10 +179,10 @@ class FaultConductor:
     def _asks_for_quorum_loss(self, step: FaultStep, node: str) -> bool:
         membership = self._log.view.membership
         overlapping = {
-            node if node in held.cycle.fault.nodes else held.cycle.node
-            for held in self._held
-            if held.cycle.standing and held.planned_end_s > step.at_s
-            if held.cycle.fault.kind in (*AWAY, FaultKind.PARTITION)
+            node if node in active.cycle.fault.nodes else active.cycle.node
+            for active in self._active
+            if active.cycle.needs_undo and active.planned_end_s > step.at_s
+            if active.cycle.fault.kind in (*REMOVES_NODE, FaultKind.PARTITION)
         }
         planned_left = len(membership.voters) - membership.votes({*overlapping, node})
         return step.target == MAJORITY or (bool(overlapping) and planned_left < membership.quorum)
@@ -186,75 +194,75 @@ class FaultConductor:
         try:
             request = self._tracker.cause(kind, node, BY_SCHEDULE, amount, keep_quorum=keep_quorum, peer=peer)
         except FaultRefusedError as error:
-            self._missed(kind, node, step, planned_s, str(error))
+            self._report_missed(kind, node, step, planned_s, str(error))
             return False
-        self._faults.planned(request, step, planned_s)
+        self._faults.note_planned(request, step, planned_s)
         return True
 
-    def _missed(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
-        self._faults.missed(self._now(), kind, node, step, planned_s, why)
+    def _report_missed(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
+        self._faults.note_missed(self._now(), kind, node, step, planned_s, why)
         self._warn(f"--faults: '{step}' was {'skipped' if kind is step.kind else 'not undone'}: {why}")
 
     # -- undoing
 
     def _revive(self, step: FaultStep) -> None:
         nodes = set(nodes_of_step(self._log, step))
-        cycles = [one for one in self._log.standing() if step.target == ALL or nodes.intersection(one.fault.nodes)]
-        self._held = [held for held in self._held if held.cycle not in cycles]
-        self._held += [_Held(cycle, step, step.at_s, at_once=True) for cycle in cycles]
+        cycles = [one for one in self._log.awaiting_undo() if step.target == ALL or nodes.intersection(one.fault.nodes)]
+        self._active = [active for active in self._active if active.cycle not in cycles]
+        self._active += [_ActiveFault(cycle, step, step.at_s, at_once=True) for cycle in cycles]
         self._undo_due()
 
     def _next_undo(self) -> float:
-        return min((held.due for held in self._held), default=inf)
+        return min((active.undo_at for active in self._active), default=inf)
 
     def _undo_due(self) -> None:
-        for held in tuple(self._held):
-            if held.due <= self._now():
-                self._held.remove(held)
-                self._request(UNDONE_BY[held.cycle.fault.kind], held.cycle.node, held.step, held.planned_end_s)
+        for active in tuple(self._active):
+            if active.undo_at <= self._now():
+                self._active.remove(active)
+                self._request(UNDONE_BY[active.cycle.fault.kind], active.cycle.node, active.step, active.planned_end_s)
 
 
-def _missing(step: FaultStep) -> str:
+def _missing_target_text(step: FaultStep) -> str:
     return f"{step.target} and {step.peer} are not two nodes that are up" if step.peer else f"no {step.target} is up"
 
 
 def nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
     """Return the nodes that a step's target means at present."""
     if step.peer:
-        return _link(log, step)[:1]
-    return _candidates(log, step)[: 1 if step.target == FOLLOWER else None]
+        return _partition_ends(log, step)[:1]
+    return _candidate_nodes(log, step)[: 1 if step.target == FOLLOWER else None]
 
 
 def peer_of_step(log: FaultLog, step: FaultStep) -> str:
     """Return the node that the other end of a partition means at present; empty if there is none."""
-    return "".join(_link(log, step)[1:]) if step.peer else ""
+    return "".join(_partition_ends(log, step)[1:]) if step.peer else ""
 
 
-def _link(log: FaultLog, step: FaultStep) -> list[str]:
-    pairs = product(*(_candidates(log, end) for end in step.ends))
+def _partition_ends(log: FaultLog, step: FaultStep) -> list[str]:
+    pairs = product(*(_candidate_nodes(log, end) for end in step.both_directions))
     return next(([node, peer] for node, peer in pairs if node != peer), [])
 
 
-def _candidates(log: FaultLog, step: FaultStep) -> list[str]:
+def _candidate_nodes(log: FaultLog, step: FaultStep) -> list[str]:
     view = log.view
     if step.number is not None:
         return [node.node for node in view.nodes[step.number - 1 : step.number]]
-    away = {cycle.node for cycle in log.standing() if cycle.fault.kind in AWAY}
+    away = {cycle.node for cycle in log.awaiting_undo() if cycle.fault.kind in REMOVES_NODE}
     leader = [view.leader] if view.leader is not None and view.leader not in away else []
     if step.target == LEADER:
         return leader
-    voters = [node for node in view.answering if node not in away and view.membership.votes([node])]
+    voters = [node for node in view.responding if node not in away and view.membership.votes([node])]
     followers = [node for node in voters if node != view.leader]
     if step.target == FOLLOWER:
         return followers
     targets = followers if view.leader_is_unlisted else [*leader, *followers]
     # The last node is spared if the quorum is lost without it: with one of two voters, for instance.
-    spare_last = step.kind in AWAY and not view.membership.unlisted
+    spare_last = step.kind in REMOVES_NODE and not view.membership.unlisted
     return targets[: min(view.membership.quorum, len(targets) - spare_last)]
 
 
 @contextlib.asynccontextmanager
-async def faults_conducted(session: Session, run: ScenarioRun) -> AsyncIterator[None]:
+async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIterator[None]:
     """Carry out the run's fault schedule within this context, and undo its faults at the end in any case."""
     if not run.faults.schedule:
         yield
@@ -286,6 +294,6 @@ async def wait_for_recovery(session: Session) -> None:
     """After a run, wait until each node that is meant to come back has done so or is overdue."""
     tracker = session.cluster.incidents.tracker
     if (unsettled := tracker.unsettled()) and not session.stop_verifying.is_set():
-        names = " and ".join(dict.fromkeys(tracker.injector.name(cycle.node) for cycle in unsettled))
+        names = " and ".join(dict.fromkeys(tracker.injector.short_name(cycle.node) for cycle in unsettled))
         session.phase(Phase.VERIFYING, f"waiting for {names} to recover")
         await tracker.settle(session.stop_verifying.is_set, COMMAND_LIMIT_S + 2 * session.settings.wait_s)

@@ -7,12 +7,20 @@ from collections.abc import Sequence
 
 from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.core.errors import UsageError
-from confman_tui.faults.confirmation import schedule_commands, unconfirmed
-from confman_tui.faults.local_process import hidden_secrets
+from confman_tui.faults.confirmation import confirmation_required_error, schedule_commands
+from confman_tui.faults.local_process import redact_secrets
 from confman_tui.session.target.identify import nodes_of
 from confman_tui.settings import Settings
-from confman_tui.settings.fault_means import FaultMeans, Target
-from confman_tui.settings.fault_schedule import RandomFaults, Schedule, ScheduleError, check, draw, parse, written
+from confman_tui.settings.fault_means import CommandTarget, FaultMeans
+from confman_tui.settings.fault_schedule import (
+    RandomFaults,
+    Schedule,
+    ScheduleError,
+    check,
+    format_schedule,
+    parse,
+    random_schedule,
+)
 from confman_tui.settings.setting import DRILL
 from confman_tui.systems.members import MAX_MEMBERS
 
@@ -39,21 +47,24 @@ def check_faults(settings: Settings) -> None:
         ends_s = None if length is None else settings.warmup_s + length
         schedule = faults_of_run(settings, nodes=nodes, demo=settings.demo, ends_s=ends_s)
         # Headless runs are refused later, when their nodes are known. In the TUI a run may start at any time.
-        if means.elsewhere and not settings.yes and not settings.headless:
+        if means.injects_by_command and not settings.yes and not settings.headless:
             lines = schedule_commands(schedule, means, lambda step, kind: ())
-            raise unconfirmed("Each run", lines or ["# random faults depend on the run: --headless lists them"])
+            raise confirmation_required_error(
+                "Each run", lines or ["# random faults depend on the run: --headless lists them"]
+            )
 
 
 def _check_commands(settings: Settings, means: FaultMeans, nodes: Sequence[str]) -> None:
     injects = settings.command == DRILL or settings.faults is not None or not settings.headless
-    if settings.discover and means.by_position and injects:
+    if settings.discover and means.names_nodes_by_position and injects:
         raise UsageError("{number} and {index} count the nodes in --nodes: with --discover, use {member} or {host}")
     for kind in means.commands:
         # a node tells its name only later
         targets = [
-            Target(host_of(node), port_of(node), at, f"NAME-{at}", f"MEMBER-{at}") for at, node in enumerate(nodes, 1)
+            CommandTarget(host_of(node), port_of(node), at, f"NAME-{at}", f"MEMBER-{at}")
+            for at, node in enumerate(nodes, 1)
         ]
-        lines = [shlex.join(hidden_secrets(means.words(kind, target, targets[0]))) for target in targets]
+        lines = [shlex.join(redact_secrets(means.command_line(kind, target, targets[0]))) for target in targets]
         if len(set(lines)) < len(lines):
             raise UsageError(f"the command for {kind} would be the same for several nodes: {lines[-1]}")
 
@@ -71,15 +82,15 @@ def faults_of_run(settings: Settings, *, nodes: int, demo: bool, ends_s: float |
         if isinstance(faults, RandomFaults):
             if ends_s is None:
                 return ()
-            faults = draw(faults.count, settings.seed or 0, ends_s, nodes, means)
+            faults = random_schedule(faults.count, settings.seed or 0, ends_s, nodes, means)
         check(faults, means, nodes=nodes, ends_s=ends_s)
     except ScheduleError as error:
         raise UsageError(f"--faults: {error}") from None
     return faults
 
 
-def schedule_words(settings: Settings, schedule: Schedule) -> str:
+def schedule_text(settings: Settings, schedule: Schedule) -> str:
     """Return the notice that lists a run's faults, with the seed of random ones, so that it can be repeated."""
     random = settings.faults is not None and settings.faults.startswith("random:")
     seed = f" (--faults {settings.faults} --seed {settings.seed})" if random else ""
-    return f"faults of this run: {written(schedule)}{seed}"
+    return f"faults of this run: {format_schedule(schedule)}{seed}"

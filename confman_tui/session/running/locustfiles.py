@@ -7,7 +7,7 @@ import contextlib
 import os
 from dataclasses import replace
 
-from confman_tui.cluster.watch_mode import PROBE_ALERT_S
+from confman_tui.cluster.watch_mode import FAST_PROBE_S
 from confman_tui.core.errors import UsageError
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.events import Phase
@@ -55,4 +55,4 @@ def probe_interval_s(plan: RunPlan) -> float:
     """Return the probe's interval during a run; 0 if the run's own writes are recorded and show any downtime."""
     if not plan.workload.locustfile:
         return 0.0
-    return PROBE_ALERT_S if plan.scenario == DRILL_NAME else PROBE_S
+    return FAST_PROBE_S if plan.scenario == DRILL_NAME else PROBE_S

@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.core.errors import UsageError
-from confman_tui.faults.confirmation import schedule_commands, unconfirmed
+from confman_tui.faults.confirmation import confirmation_required_error, schedule_commands
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.quorum import why_never_safe
-from confman_tui.load.open_files import allow
+from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.events import Level
 from confman_tui.session.monitors.streams import planned_streams
@@ -18,7 +18,7 @@ from confman_tui.session.running.fault_conductor import nodes_of_step, peer_of_s
 from confman_tui.session.running.locustfiles import refuse_unsupported
 from confman_tui.session.running.runs import planned_writes, schedule_of
 from confman_tui.session.session import Session
-from confman_tui.settings.fault_kinds import AWAY, LINKS, FaultKind
+from confman_tui.settings.fault_kinds import LINK_FAULTS, REMOVES_NODE, FaultKind
 from confman_tui.settings.fault_schedule import MAJORITY, FaultStep, Schedule
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.settings.workload import OperationKind
@@ -27,7 +27,7 @@ from confman_tui.workloads.data.value_limit import check_value_size
 from confman_tui.workloads.streams.calls import stream_connections
 from confman_tui.workloads.support import check_workload
 
-_STALLING = frozenset((FaultKind.PAUSE, *LINKS))
+_STALLING = frozenset((FaultKind.PAUSE, *LINK_FAULTS))
 """Faults that make requests hang instead of fail."""
 
 
@@ -49,16 +49,18 @@ async def preflight(
         check_workload(plan.scenario, plan.workload, cluster.system, plan.payload_bytes, plan.payload_kind)
         # remote workers raise their own limit
         if settings.workers or not settings.expect_workers:
-            allow(plan.users, len(cluster.monitor.nodes), settings.workers + settings.expect_workers)
+            raise_open_file_limit(plan.users, len(cluster.monitor.nodes), settings.workers + settings.expect_workers)
         schedule = schedule_of(session, plan) if scheduled and fault is None else ()
         _check_schedule(cluster.incidents.injector, schedule)
         schedules.append(schedule)
         faults = [fault, *(step.kind for step in schedule)]
         if (limit := cluster.connection_limit) is not None:
             stalls = not _STALLING.isdisjoint(faults)
-            warnings[limit.check(plan, len(cluster.monitor.view.ready), stalls=stalls, beside=beside)] = None
-    if any(schedules) and cluster.incidents.injector.means.elsewhere and not settings.yes:
-        raise _unconfirmed(session, schedules)
+            warnings[limit.check(plan, len(cluster.monitor.view.ready), stalls=stalls, stream_connections=beside)] = (
+                None
+            )
+    if any(schedules) and cluster.incidents.injector.means.injects_by_command and not settings.yes:
+        raise _unconfirmed_commands_error(session, schedules)
     if not settings.read_only:
         writing = [plan for plan in plans if not plan.workload.read_only]
         await _check_quota(session, writing)
@@ -69,19 +71,19 @@ async def preflight(
         session.notice(warning, Level.WARNING)
 
 
-def _unconfirmed(session: Session, schedules: Sequence[Schedule]) -> UsageError:
+def _unconfirmed_commands_error(session: Session, schedules: Sequence[Schedule]) -> UsageError:
     """Return an error that lists each run's commands. Only the first step's leader or follower is known by now."""
     injector, seed = session.cluster.incidents.injector, session.settings.seed
     lines: list[str] = []
 
     def commands_of(step: FaultStep, kind: FaultKind) -> list[str]:
-        known = all(end.number is not None for end in step.ends) or (step is schedules[0][0] and not lines)
+        known = all(end.number is not None for end in step.both_directions) or (step is schedules[0][0] and not lines)
         peer = peer_of_step(injector.log, step)
         return [injector.command(kind, node, peer=peer) for node in nodes_of_step(injector.log, step)] if known else []
 
     for number, schedule in enumerate(schedules, 1):
         lines += [f"# run {number}"] * (len(schedules) > 1) + schedule_commands(schedule, injector.means, commands_of)
-    return unconfirmed("This schedule", lines, "--yes" if seed is None else f"--yes --seed {seed}")
+    return confirmation_required_error("This schedule", lines, "--yes" if seed is None else f"--yes --seed {seed}")
 
 
 def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
@@ -96,7 +98,7 @@ def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
         except FaultRefusedError as error:
             raise UsageError(f"--faults: '{step}': {error}") from None
     # Later steps may overlap with this one, and so ask for the loss of the quorum.
-    first = next((step for step in schedule if step.kind in AWAY), None)
+    first = next((step for step in schedule if step.kind in REMOVES_NODE), None)
     if first is None or first.target == MAJORITY:
         return
     hits_voter = first.number is None or membership.endpoints[first.number - 1] in voters
@@ -108,7 +110,7 @@ async def _check_quota(session: Session, writing: Sequence[RunPlan]) -> None:
     """Check that all runs fit into the quota together, because deleting keys frees no space."""
     dataset = session.cluster.dataset
     space = await dataset.space()
-    seeding = 0 if dataset.seeded else stored_bytes(dataset.tier.keys, dataset.usual_bytes)
+    seeding = 0 if dataset.seeded else stored_bytes(dataset.tier.keys, dataset.default_value_bytes)
     space.check_bytes("seeding", seeding)
     runs = sum(stored_bytes(planned_writes(plan) + plan.workload.seeded_keys, plan.value_bytes) for plan in writing)
     space.check_bytes(", ".join(dict.fromkeys(plan.scenario for plan in writing)), seeding + runs)

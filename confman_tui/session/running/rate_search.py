@@ -17,7 +17,7 @@ def next_rate(found: Capacity, start: int, ceiling: int) -> int | None:
     Two trials that disagree get a third, so that one hiccup neither lowers nor raises the result.
     """
     low, failing = found.rps, found.failing
-    if found.trials and found.margin(last := found.trials[-1].rate) == 0 and last <= found.safe_rate:
+    if found.trials and found.pass_margin(last := found.trials[-1].rate) == 0 and last <= found.safe_rate:
         return last
     ceiling = int(min(ceiling, found.safe_rate))
     if low is None:
@@ -28,15 +28,15 @@ def next_rate(found: Capacity, start: int, ceiling: int) -> int | None:
         if ceiling > low:
             return min(2 * low, ceiling)
     elif min(failing.rate, ceiling) > low * RESOLUTION:
-        middle = min(_rounded(sqrt(low * failing.rate)), ceiling)
+        middle = min(_round_to_3_digits(sqrt(low * failing.rate)), ceiling)
         if low < middle < failing.rate:
             return middle
     if not found.confirmed:
         return low
-    if failing is not None and failing.rate <= ceiling and found.votes(failing.rate)[1] < 2:
+    if failing is not None and failing.rate <= ceiling and found.passed_and_failed(failing.rate)[1] < 2:
         return failing.rate
     return None
 
 
-def _rounded(rate: float) -> int:
+def _round_to_3_digits(rate: float) -> int:
     return round(float(f"{rate:.3g}"))

@@ -7,41 +7,41 @@ from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 
-from confman_tui.clients.bounds import time_for
+from confman_tui.clients.bounds import transfer_time_s
 from confman_tui.clients.tls import TlsOptions
 from confman_tui.load.run_model import RunPlan
-from confman_tui.load.schedule import senders_for
+from confman_tui.load.schedule import default_open_loop_users
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.previous_run import KeptRun
-from confman_tui.results.statistics.repeats import combined
-from confman_tui.results.thresholds.asked import asked_of, for_run
+from confman_tui.results.previous_run import PreviousRun
+from confman_tui.results.statistics.repeats import merge_repeats
+from confman_tui.results.thresholds.asked import configured_thresholds, for_run
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted
 from confman_tui.session.running.canary import write_canaries
 from confman_tui.session.running.conclusion import conclude
-from confman_tui.session.running.fault_conductor import faults_conducted
-from confman_tui.session.running.fault_plan import faults_of_run, schedule_words
+from confman_tui.session.running.fault_conductor import running_fault_schedule
+from confman_tui.session.running.fault_plan import faults_of_run, schedule_text
 from confman_tui.session.running.locustfiles import probe_interval_s, refuse_unsupported, with_locustfile_loaded
 from confman_tui.session.saving.run_recorder import STOPS_WITHIN_S, ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule
 from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.scenarios import Reads, Routing, Scenario, Target, ran_as
+from confman_tui.settings.scenarios import Reads, Routing, Scenario, Target, name_with_users
 from confman_tui.workloads.data.space import Space
 from confman_tui.workloads.streams.calls import stream_connections
 
-CALM_WITHIN_S = 5.0
+NORMAL_POLLING_TIMEOUT_S = 5.0
 """How long a run waits for fast polling to end. Seeding a slow cluster can trigger it, and its polls and probe writes
 then cost a real cluster a quarter of its reads, and more of its writes."""
-_FASTEST_USER, _FASTEST_BYTES = 200, 100 * 1024**2
+_MAX_WRITES_PER_USER_PER_S, _MAX_BYTES_PER_S = 200, 100 * 1024**2
 """Bounds for estimates, which hardly any cluster exceeds."""
-AFTERMATH_S = 0.3
+WRITE_STREAM_WAIT_S = 0.3
 """The write stream lags slightly; without this wait after a run, an election near its end would be missed."""
 
 
 @dataclass(frozen=True)
-class Step:
+class SeriesStep:
     """One step of a series: how its run differs from an ordinary one."""
 
     label: str
@@ -64,7 +64,7 @@ class Step:
     """For a trial of a capacity search: replaces the thresholds of the settings. A trial runs once."""
 
 
-def settings_here(session: Session) -> Settings:
+def effective_settings(session: Session) -> Settings:
     cluster = session.cluster
     return replace(
         session.settings,
@@ -80,7 +80,7 @@ def _routing(settings: Settings, scenario: Scenario) -> Routing:
     return Routing(settings.routing or (None if directed else scenario.workload.routing) or Routing.HEALTHY)
 
 
-def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> RunPlan:
+def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = None) -> RunPlan:
     settings, dataset, rate = session.settings, session.cluster.dataset, session.settings.rate
     payload_bytes = (step.payload_bytes if step is not None else None) or settings.payload_bytes
     payload_bytes = max(scenario.workload.sizes(payload_bytes))
@@ -91,8 +91,8 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
     timeout_s = session.cluster.request_timeout_s
     if settings.request_timeout_s is None:
         # large values take their time: 50 MB took a real cluster up to 7 s
-        timeout_s += int(time_for(max(payload_bytes, dataset.seeded_bytes)))
-    own_users = scenario.users if rate is None else senders_for(rate, scenario.users, timeout_s)
+        timeout_s += int(transfer_time_s(max(payload_bytes, dataset.seeded_bytes)))
+    own_users = scenario.users if rate is None else default_open_loop_users(rate, scenario.users, timeout_s)
     if rate is not None and (limit := session.cluster.connection_limit) is not None:
         own_users = min(
             own_users,
@@ -108,7 +108,7 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
         payload_kind=PayloadKind(settings.payload_kind),
         namespaces=dataset.namespaces,
         keys=dataset.keys,
-        api_key=session.cluster.secret,
+        api_key=session.cluster.api_key,
         access=replace(session.cluster.found.access_for(scenario.workload), account=session.cluster.client.account),
         rate=rate,
         warmup_s=(step.warmup_s if step is not None else None) or settings.warmup_s,
@@ -124,42 +124,42 @@ def plan_for(session: Session, scenario: Scenario, step: Step | None = None) -> 
     )
 
 
-async def run_scenario(session: Session, scenario: Scenario, step: Step | None = None) -> ScenarioResult | None:
+async def run_scenario(session: Session, scenario: Scenario, step: SeriesStep | None = None) -> ScenarioResult | None:
     """Run a scenario ``--repeat`` times on the same data; None if it was stopped before any run finished.
 
     A step of a series is not compared with the scenario's previous result, nor does it replace it. Raises ClusterError
     without a leader or if the data can't be reset, and UsageError for an impossible fault schedule.
     """
     plan = plan_for(session, scenario, step)
-    name = scenario.name if plan.rate is not None else ran_as(scenario.name, plan.users)
-    kept = KeptRun(settings_here(session), name) if step is None else None
+    name = scenario.name if plan.rate is not None else name_with_users(scenario.name, plan.users)
+    kept = PreviousRun(effective_settings(session), name) if step is None else None
     done: ScenarioResult | None = None
     for number in range(1, _repeats(session, step) + 1):
         run = await _prepare(session, scenario, step, number)
         if run is None:
             break
-        with under_way(session, run):
+        with as_current_run(session, run):
             with run.recording() as plan:
-                future = session.engine.run(plan, on_sample=run.post_sample, observer=session.cluster.monitor.book)
-                async with faults_conducted(session, run):
+                future = session.engine.run(plan, on_sample=run.post_sample, observer=session.cluster.monitor.recorder)
+                async with running_fault_schedule(session, run):
                     run.outcome = await asyncio.wrap_future(future)
-            latest = await _result_of(session, run)
-        whole = latest if done is None else combined(done, latest)
+            latest = await _finish_run(session, run)
+        whole = latest if done is None else merge_repeats(done, latest)
         whole = replace(whole, run_id=run.folder.id if run.folder is not None else "")
-        done = run.save(whole if kept is None else kept.compared(whole), latest if number > 1 else None)
+        done = run.save(whole if kept is None else kept.with_comparison(whole), latest if number > 1 else None)
         if step is None:
-            session.keep_result(done)
+            session.store_result(done)
         session.emit(ScenarioEnded(done, trial=done.is_trial))
         if done.aborted:
             break
     return done
 
 
-def _repeats(session: Session, step: Step | None) -> int:
+def _repeats(session: Session, step: SeriesStep | None) -> int:
     return 1 if step is not None and step.objective else session.settings.repeat
 
 
-async def _prepare(session: Session, scenario: Scenario, step: Step | None, number: int) -> ScenarioRun | None:
+async def _prepare(session: Session, scenario: Scenario, step: SeriesStep | None, number: int) -> ScenarioRun | None:
     """Prepare everything before the first request: a leader, the data, the workers. None after a stop."""
     cluster, settings = session.cluster, session.settings
     leader = await cluster.wait_for_leader()
@@ -177,21 +177,21 @@ async def _prepare(session: Session, scenario: Scenario, step: Step | None, numb
         await cluster.dataset.reset()
     if leader is None or session.stopping():
         return None
-    if cluster.monitor.alert:
+    if cluster.monitor.fast_polling:
         session.notice(f"{scenario.name} starts in a few seconds: waiting for fast polling to end")
-        await cluster.monitor.wait_until_calm(CALM_WITHIN_S, session.stopping)
+        await cluster.monitor.wait_for_normal_polling(NORMAL_POLLING_TIMEOUT_S, session.stopping)
     plan = plan_for(session, scenario, step)
     run = await new_run(session, plan, step, schedule_of(session, plan, step))
-    if session.stopping() or not await run.streams.start(session.stop_asked):
+    if session.stopping() or not await run.streams.start(session.stop_requested):
         return None
     session.phase(Phase.RUNNING, scenario.name)
     if run.faults.schedule:
-        session.notice(schedule_words(session.settings, run.faults.schedule))
-    announce(session, run, number=number, runs=_repeats(session, step), step=step.label if step is not None else "")
+        session.notice(schedule_text(session.settings, run.faults.schedule))
+    announce_run(session, run, number=number, runs=_repeats(session, step), step=step.label if step is not None else "")
     return run
 
 
-def schedule_of(session: Session, plan: RunPlan, step: Step | None = None) -> Schedule:
+def schedule_of(session: Session, plan: RunPlan, step: SeriesStep | None = None) -> Schedule:
     """Return this run's fault schedule; raises UsageError if it is not possible."""
     if step is not None and not step.faults:
         return ()
@@ -200,22 +200,26 @@ def schedule_of(session: Session, plan: RunPlan, step: Step | None = None) -> Sc
     return faults_of_run(session.settings, nodes=len(cluster.nodes), demo=cluster.demo is not None, ends_s=ends_s)
 
 
-async def new_run(session: Session, plan: RunPlan, step: Step | None = None, schedule: Schedule = ()) -> ScenarioRun:
+async def new_run(
+    session: Session, plan: RunPlan, step: SeriesStep | None = None, schedule: Schedule = ()
+) -> ScenarioRun:
     """Prepare the workers and count the keys; `Engine.run` starts the run. Returns soon after a stop, which the caller
     must check. Raises UsageError if the writes would exceed the quota."""
     refuse_unsupported(plan, session.settings)
     await session.wait_for_workers()
     plan = await with_locustfile_loaded(session, await _with_own_keys(session, plan))
     if plan.workload.locustfile:  # on a small machine, its import can delay the polls
-        await session.cluster.monitor.wait_until_calm(CALM_WITHIN_S, session.stopping)
-    await session.cluster.watch.prepare_run()
+        await session.cluster.monitor.wait_for_normal_polling(NORMAL_POLLING_TIMEOUT_S, session.stopping)
+    await session.cluster.generator_monitor.prepare_run()
     entries_before = await session.cluster.count_entries() or 0  # None after a stop: the run will not begin
     space = await session.cluster.dataset.space() if plan.write_share else Space()
     space.check(plan.scenario, planned_writes(plan), plan.value_bytes)
-    thresholds = for_run(asked_of(session.settings), plan.scenario, plan.users, plan.workload, session.chosen_workloads)
+    thresholds = for_run(
+        configured_thresholds(session.settings), plan.scenario, plan.users, plan.workload, session.chosen_workloads
+    )
     return ScenarioRun(
         plan,
-        settings_here(session),
+        effective_settings(session),
         entries_before,
         session.engine,
         session.cluster,
@@ -238,7 +242,7 @@ async def _with_own_keys(session: Session, plan: RunPlan) -> RunPlan:
     if not workload.keys:
         return plan
     key_space = await cluster.dataset.seed_workload_keys(workload, plan.payload_bytes)
-    await cluster.monitor.wait_until_calm(CALM_WITHIN_S, session.stopping)
+    await cluster.monitor.wait_for_normal_polling(NORMAL_POLLING_TIMEOUT_S, session.stopping)
     return replace(plan, key_space=key_space)
 
 
@@ -249,16 +253,18 @@ def planned_writes(plan: RunPlan) -> float:
     if not rate:
         return (
             plan.write_share
-            * min(plan.users * _FASTEST_USER, _FASTEST_BYTES / plan.workload.mean_bytes(plan.payload_bytes))
+            * min(
+                plan.users * _MAX_WRITES_PER_USER_PER_S, _MAX_BYTES_PER_S / plan.workload.mean_bytes(plan.payload_bytes)
+            )
             * STOPS_WITHIN_S
         )
     return plan.write_share * rate * (plan.warmup_s + (plan.duration_s or STOPS_WITHIN_S))
 
 
-def announce(session: Session, run: ScenarioRun, *, number: int = 1, runs: int = 1, step: str = "") -> None:
+def announce_run(session: Session, run: ScenarioRun, *, number: int = 1, runs: int = 1, step: str = "") -> None:
     """Report the start of the run's first users, and create its folder."""
     plan = run.plan
-    session.keeping.begin_run(run, number=number, runs=runs)
+    session.saver.begin_run(run, number=number, runs=runs)
     session.emit(
         ScenarioStarted(
             plan.scenario,
@@ -278,11 +284,11 @@ def announce(session: Session, run: ScenarioRun, *, number: int = 1, runs: int =
 
 
 @contextmanager
-def under_way(session: Session, run: ScenarioRun) -> Iterator[None]:
+def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
     """Within this context, incidents of the cluster are assigned to this run, and its writes are recorded."""
     cluster = session.cluster
     cluster.monitor.observer.run_probe_s = probe_interval_s(run.plan)
-    cluster.monitor.start_booking()
+    cluster.monitor.start_recording()
     session.set_run(run)
     cluster.incidents.load_changed()
     cluster.read_check.begin(run.plan.scenario)
@@ -294,14 +300,14 @@ def under_way(session: Session, run: ScenarioRun) -> Iterator[None]:
         session.set_run(None)
         run.streams.close()
         cluster.read_check.drop()
-        if cluster.monitor.booking:
-            cluster.monitor.stop_booking()
+        if cluster.monitor.recording_writes:
+            cluster.monitor.stop_recording()
 
 
-async def _result_of(session: Session, run: ScenarioRun) -> ScenarioResult:
+async def _finish_run(session: Session, run: ScenarioRun) -> ScenarioResult:
     """Wait for the last writes after the load has ended, verify the run, and return its result."""
     cluster = session.cluster
     cluster.incidents.load_changed()
     cluster.monitor.observer.scrape_all()
-    await asyncio.sleep(AFTERMATH_S)
+    await asyncio.sleep(WRITE_STREAM_WAIT_S)
     return await conclude(session, run)

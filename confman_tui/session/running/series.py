@@ -11,31 +11,31 @@ from typing import Any
 
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.results.late_phantoms import step_stem
-from confman_tui.results.model import ScenarioResult, Series, SeriesKind, SeriesPoint
+from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.statistics.repeats import runs_of
-from confman_tui.results.tables.series_table import value_words
+from confman_tui.results.tables.series_table import step_value_text
 from confman_tui.session.events import Level, Phase, SeriesEnded, SeriesStepEnded, SweepRefused
 from confman_tui.session.running.preflight import preflight
-from confman_tui.session.running.runs import Step, plan_for, run_scenario, settings_here
+from confman_tui.session.running.runs import SeriesStep, effective_settings, plan_for, run_scenario
 from confman_tui.session.session import Session
 from confman_tui.session.target.existing_data import refuse_writes
 from confman_tui.settings import Settings
-from confman_tui.settings.scenarios import SWEPT, Scenario
+from confman_tui.settings.scenarios import SWEEP_SCENARIOS, Scenario
 from confman_tui.settings.setting import SWEEP
 from confman_tui.settings.volume import Volume
 
-SWEEP_S = 5.0
-OFF_BY_LEAST, OFF_BY_SHARE = 5, 0.01
+DEFAULT_SWEEP_RUN_S = 5.0
+KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE = 5, 0.01
 """A step gets a note if the key count is further from its size. The probe and the last run leave fewer keys."""
-TOO_MANY = 1.1
+MAX_KEY_COUNT_RATIO = 1.1
 """A cluster with more than this many times the wanted keys can't be measured at that size."""
 
 
-def _label(number: int, total: int, value: str = "") -> str:
+def _step_label(number: int, total: int, value: str = "") -> str:
     return f"step {number} of {total}" + (f": {value}" if value else "")
 
 
-class EntriesInTheWayError(UsageError):
+class TooManyKeysError(UsageError):
     """The cluster has ``held`` keys (``seeded`` of them seeded), more than every size of the sweep."""
 
     def __init__(self, held: int, seeded: int) -> None:
@@ -46,37 +46,37 @@ class EntriesInTheWayError(UsageError):
         self.seeded = seeded
 
 
-class SeriesKeeper:
+class SeriesSaver:
     """Collects a series' steps; saves and reports the series at its end, in every case."""
 
-    def __init__(self, session: Session, series: Series, manifest: Mapping[str, Any] | None = None) -> None:
+    def __init__(self, session: Session, series: RunSeries, manifest: Mapping[str, Any] | None = None) -> None:
         """``manifest``: further fields of its ``run.json``."""
         self._manifest = manifest
         self._session = session
         self.series = series
 
-    def __enter__(self) -> SeriesKeeper:
-        run_id = self._session.keeping.begin_series(self.series, settings_here(self._session), self._manifest)
+    def __enter__(self) -> SeriesSaver:
+        run_id = self._session.saver.begin_series(self.series, effective_settings(self._session), self._manifest)
         self.series = replace(self.series, run_id=run_id)
         return self
 
     def __exit__(self, *_: object) -> None:
         session, measured = self._session, self.series
         if not measured.points:
-            session.keeping.drop_series()
+            session.saver.drop_series()
             return
         short = len(measured.points) < len(measured.wanted)
         ended = replace(measured, stopped_early=short or session.stopping())
-        ended = session.keeping.end_series(ended, settings_here(session))
+        ended = session.saver.end_series(ended, effective_settings(session))
         session.series = (*session.series, ended)
         session.emit(SeriesEnded(ended))
-        session.keeping.series_announced()
+        session.saver.close_series_recording()
 
-    def leave_out(self, value: int) -> None:
+    def skip_step(self, value: int) -> None:
         wanted = tuple(held for held in self.series.wanted if held != value)
         self.series = replace(self.series, wanted=wanted)
 
-    def keep(self, value: int, results: tuple[ScenarioResult, ...]) -> None:
+    def add_step(self, value: int, results: tuple[ScenarioResult, ...]) -> None:
         if results:
             self.series = replace(self.series, points=(*self.series.points, SeriesPoint(value, results)))
             self._session.emit(SeriesStepEnded(self.series))
@@ -90,7 +90,7 @@ async def run_series(session: Session, names: Sequence[str]) -> tuple[ScenarioRe
     plans = [
         plan_for(session, scenario, step)
         for scenario in map(session.settings.scenario, names)
-        for step in _steps(session, scenario).values() or [None]
+        for step in _steps_by_value(session, scenario).values() or [None]
     ]
     await preflight(session, plans * session.settings.repeat)
     await session.seed_if_needed()
@@ -98,13 +98,13 @@ async def run_series(session: Session, names: Sequence[str]) -> tuple[ScenarioRe
     for name in names:
         if session.stopping():
             break
-        if _varied(session.settings)[1]:
+        if _series_kind_and_values(session.settings)[1]:
             await _run_steps(session, session.settings.scenario(name))
             continue
         result = await run_scenario(session, session.settings.scenario(name))
         if result is not None:
             done.append(result)
-    session.rest()
+    session.report_idle()
     return tuple(done)
 
 
@@ -116,28 +116,28 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
     """
     settings = session.settings
     session.check_volume(scenario_names=(scenario.name,))
-    kind, wanted = _varied(settings)
+    kind, wanted = _series_kind_and_values(settings)
     of_payloads = kind is SeriesKind.PAYLOAD
     length = settings.duration_s or settings.step_s
     tier = session.cluster.dataset.tier.name
     manifest = {"protocol": session.cluster.found.access_for(scenario.workload).protocol}
-    with SeriesKeeper(session, Series(kind, (scenario.name,), tier, length, wanted, ()), manifest) as keeper:
-        for value, step in _steps(session, scenario).items():
+    with SeriesSaver(session, RunSeries(kind, (scenario.name,), tier, length, wanted, ()), manifest) as keeper:
+        for value, step in _steps_by_value(session, scenario).items():
             if session.stopping():
                 break
             result = await run_scenario(session, scenario, step)
             if result is None:
                 break
-            keeper.keep(value, (result,))
+            keeper.add_step(value, (result,))
             if result.aborted:
                 break
     dataset = session.cluster.dataset
-    if of_payloads and dataset.seeded_bytes != dataset.usual_bytes and not session.stopping():
-        session.phase(Phase.SEEDING, f"{value_words(kind, dataset.usual_bytes)} again")
-        await dataset.reseed(dataset.usual_bytes)
+    if of_payloads and dataset.seeded_bytes != dataset.default_value_bytes and not session.stopping():
+        session.phase(Phase.SEEDING, f"{step_value_text(kind, dataset.default_value_bytes)} again")
+        await dataset.reseed(dataset.default_value_bytes)
 
 
-def _varied(settings: Settings) -> tuple[SeriesKind, tuple[int, ...]]:
+def _series_kind_and_values(settings: Settings) -> tuple[SeriesKind, tuple[int, ...]]:
     if settings.user_steps:
         return SeriesKind.USERS, settings.user_steps
     if settings.rate_steps:
@@ -145,25 +145,25 @@ def _varied(settings: Settings) -> tuple[SeriesKind, tuple[int, ...]]:
     return SeriesKind.PAYLOAD, settings.payload_steps
 
 
-def _steps(session: Session, scenario: Scenario) -> dict[int, Step]:
+def _steps_by_value(session: Session, scenario: Scenario) -> dict[int, SeriesStep]:
     settings = session.settings
-    kind, wanted = _varied(settings)
+    kind, wanted = _series_kind_and_values(settings)
     of_payloads = kind is SeriesKind.PAYLOAD
     return {
-        value: Step(
-            label=_label(number, len(wanted), value_words(kind, value) if of_payloads else ""),
+        value: SeriesStep(
+            label=_step_label(number, len(wanted), step_value_text(kind, value) if of_payloads else ""),
             stem=step_stem(kind, scenario.name, value),
             duration_s=settings.duration_s or settings.step_s,
             users=value if kind is SeriesKind.USERS else settings.users,
             rate=value if kind is SeriesKind.RATE else None,
             payload_bytes=value if of_payloads else None,
-            prepare=_sized(session, scenario, value) if of_payloads else _fresh(session, scenario),
+            prepare=_make_reseed(session, scenario, value) if of_payloads else _make_data_reset(session, scenario),
         )
         for number, value in enumerate(wanted, start=1)
     }
 
 
-def _fresh(session: Session, scenario: Scenario) -> Callable[[], Awaitable[None]] | None:
+def _make_data_reset(session: Session, scenario: Scenario) -> Callable[[], Awaitable[None]] | None:
     async def prepare() -> None:
         session.phase(Phase.CLEANING, "back to the seeded state")
         await session.cluster.dataset.reset()
@@ -171,9 +171,9 @@ def _fresh(session: Session, scenario: Scenario) -> Callable[[], Awaitable[None]
     return prepare if scenario.write_share > 0 or session.settings.fresh else None
 
 
-def _sized(session: Session, scenario: Scenario, payload_bytes: int) -> Callable[[], Awaitable[None]]:
+def _make_reseed(session: Session, scenario: Scenario, payload_bytes: int) -> Callable[[], Awaitable[None]]:
     # A scenario that only writes needs no seeded values of that size.
-    size = payload_bytes if scenario.write_share < 1 else session.cluster.dataset.usual_bytes
+    size = payload_bytes if scenario.write_share < 1 else session.cluster.dataset.default_value_bytes
 
     async def prepare() -> None:
         if scenario.write_share == 0 and session.cluster.dataset.seeded_bytes == size:
@@ -187,30 +187,30 @@ def _sized(session: Session, scenario: Scenario, payload_bytes: int) -> Callable
 async def run_sweep(session: Session) -> None:
     """Measure reads and writes at several key counts. Raises UsageError if the sizes or the number of users are not
     possible here, and ClusterError without a leader or if writes fail."""
-    refuse_writes(session.settings.read_only, SWEPT)
+    refuse_writes(session.settings.read_only, SWEEP_SCENARIOS)
     session.begin_activity()
-    step = Step("", "", SWEEP_S)
+    step = SeriesStep("", "", DEFAULT_SWEEP_RUN_S)
     session.check_volume(command=SWEEP)
     dataset, sizes = session.cluster.dataset, session.settings.entries
     held = await session.cluster.count_entries() or 0
-    if not dataset.claimed and held > TOO_MANY * sizes[-1] and (await dataset.survey()).free == ():
-        raise EntriesInTheWayError(held, 0)
-    (await dataset.space()).check("the sweep", sizes[-1] - held, dataset.usual_bytes)
+    if not dataset.claimed and held > MAX_KEY_COUNT_RATIO * sizes[-1] and (await dataset.survey()).free == ():
+        raise TooManyKeysError(held, 0)
+    (await dataset.space()).check("the sweep", sizes[-1] - held, dataset.default_value_bytes)
     await preflight(
         session,
-        [plan_for(session, session.settings.scenario(name), step) for name in SWEPT] * len(sizes),
+        [plan_for(session, session.settings.scenario(name), step) for name in SWEEP_SCENARIOS] * len(sizes),
         scheduled=False,
     )
     await session.seed_if_needed()
     if not session.stopping():
         try:
             await _sweep(session)
-        except EntriesInTheWayError as error:
+        except TooManyKeysError as error:
             if not session.interactive:
                 raise
             # the TUI has a key that resets the data
             session.emit(SweepRefused(error.held, error.seeded, session.settings.entries[-1], session.clock()))
-    session.rest()
+    session.report_idle()
 
 
 async def _sweep(session: Session) -> None:
@@ -221,20 +221,20 @@ async def _sweep(session: Session) -> None:
     """
     settings = session.settings
     sizes = settings.entries
-    length = settings.duration_s or SWEEP_S
+    length = settings.duration_s or DEFAULT_SWEEP_RUN_S
     tier = session.cluster.dataset.tier.name
-    with SeriesKeeper(session, Series(SeriesKind.ENTRIES, SWEPT, tier, length, sizes, ())) as keeper:
+    with SeriesSaver(session, RunSeries(SeriesKind.ENTRIES, SWEEP_SCENARIOS, tier, length, sizes, ())) as keeper:
         try:
             held, left_out, too_many = 0, list[str](), ""
             # Entries of earlier runs in these namespaces would be counted here, but removed before the first writes.
             session.phase(Phase.CLEANING, "what earlier runs left")
             await session.cluster.dataset.reset()
             for number, size in enumerate(sizes, start=1):
-                held = await _grow(session, size)
+                held = await _fill_to(session, size)
                 if session.stopping():
                     break
-                if held > TOO_MANY * size:
-                    keeper.leave_out(size)
+                if held > MAX_KEY_COUNT_RATIO * size:
+                    keeper.skip_step(size)
                     left_out.append(f"{size:,}")
                     too_many = f"keys are skipped: the cluster holds {held:,} already"
                     continue
@@ -242,51 +242,51 @@ async def _sweep(session: Session) -> None:
                     which = " and ".join(", ".join(left_out).rsplit(", ", 1))
                     session.notice(f"{which} {too_many}", Level.WARNING)
                     left_out.clear()
-                results = await _measure(session, _label(number, len(sizes)), size, length)
-                keeper.keep(size, results)
+                results = await _measure_sweep_step(session, _step_label(number, len(sizes)), size, length)
+                keeper.add_step(size, results)
                 if any(result.aborted for result in results):
                     break
             if not keeper.series.points and not session.stopping():
-                raise EntriesInTheWayError(held, len(session.cluster.dataset.keys))
+                raise TooManyKeysError(held, len(session.cluster.dataset.keys))
         except ClusterError:
             raise  # the cluster accepts no writes, so it would not remove anything either
         except BaseException:
-            await _remove_entries(session)
+            await _remove_sweep_keys(session)
             raise
-        await _remove_entries(session)
+        await _remove_sweep_keys(session)
 
 
-async def _remove_entries(session: Session) -> None:
+async def _remove_sweep_keys(session: Session) -> None:
     """Remove the sweep's keys, even after a stop, but not at shutdown, which removes everything."""
     if not session.interrupted:
         session.phase(Phase.CLEANING, "the sweep's keys")
         await session.cluster.dataset.remove_filled()
 
 
-async def _grow(session: Session, size: int) -> int:
+async def _fill_to(session: Session, size: int) -> int:
     """Seed keys until the whole cluster has ``size`` of them; returns the actual number."""
     held = await session.cluster.count_entries()
     if held is None or held >= size or session.stopping():
         return held or 0
-    session.phase(Phase.SEEDING, f"up to {Volume(size, session.cluster.dataset.usual_bytes)}")
+    session.phase(Phase.SEEDING, f"up to {Volume(size, session.cluster.dataset.default_value_bytes)}")
     await session.cluster.dataset.fill(size - held)
     return size
 
 
-def _with_size(result: ScenarioResult, size: int) -> ScenarioResult:
+def _with_key_count_note(result: ScenarioResult, size: int) -> ScenarioResult:
     """Return the result, with a note if the key count in any of its runs differed from the step's size."""
     found = [run.entries_before for run in runs_of(result)]
     off = max(found, key=lambda entries: abs(entries - size))
-    if abs(off - size) <= max(OFF_BY_LEAST, OFF_BY_SHARE * size):
+    if abs(off - size) <= max(KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE * size):
         return result
     why = "others wrote" if off > size else "others removed some"
     note = f"ran with {off:,} keys, not {size:,}: {why} meanwhile"
     return replace(result, note="; ".join(filter(None, [result.note, note])))
 
 
-async def _measure(session: Session, label: str, size: int, length: float) -> tuple[ScenarioResult, ...]:
+async def _measure_sweep_step(session: Session, label: str, size: int, length: float) -> tuple[ScenarioResult, ...]:
     results: list[ScenarioResult] = []
-    for name in SWEPT:
+    for name in SWEEP_SCENARIOS:
         scenario = session.settings.scenario(name)
 
         async def prepare(writes: bool = scenario.write_share > 0) -> None:
@@ -295,10 +295,10 @@ async def _measure(session: Session, label: str, size: int, length: float) -> tu
             await (session.cluster.dataset.reset() if writes else session.cluster.dataset.remove_spent_probe_keys())
 
         stem = step_stem(SeriesKind.ENTRIES, name, size)
-        result = await run_scenario(session, scenario, Step(label, stem, length, prepare=prepare, faults=False))
+        result = await run_scenario(session, scenario, SeriesStep(label, stem, length, prepare=prepare, faults=False))
         if result is None:
             return tuple(results)
-        results.append(_with_size(result, size))
+        results.append(_with_key_count_note(result, size))
         if result.aborted:
             break
     if not session.stopping():

@@ -12,16 +12,16 @@ from confman_tui.checks.durability.verification import verify
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
-from confman_tui.cluster.caught_up import Behind, CatchUp, awaited
+from confman_tui.cluster.caught_up import CatchUpTracker, LaggingNode, nodes_to_wait_for
 from confman_tui.cluster.states import ClusterView
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.results.task_errors import UNVERIFIED
 from confman_tui.session.events import Phase, VerificationEnded
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.session.target.connection import Connection
+from confman_tui.session.target.connection import ClusterConnection
 from confman_tui.session.target.dataset import Progress
-from confman_tui.settings.fault_kinds import AWAY, CUT_OFF, HURTING
+from confman_tui.settings.fault_kinds import ALL_FAULTS, CUT_OFF, REMOVES_NODE
 
 
 async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) -> Verification:
@@ -31,7 +31,7 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     """
     cluster, settings, phantoms = session.cluster, session.settings, set[str]()
     log, violations = history.log, Violations()
-    standing = _Standing(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
+    standing = _CatchUpStatus(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
     wanted = settings.verify.mode != "off" and log.count()
     absent = await _wait_for_all_caught_up(session, standing, f"{log.count()} writes") if wanted else ()
     reader = ReplicaReader(cluster.client)
@@ -52,7 +52,7 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
         clock=session.clock,
         without=absent,
         wait_s=settings.wait_s,
-        standing=standing,
+        catch_up_status=standing,
         phantoms=phantoms,
         violations=violations,
     )
@@ -66,20 +66,20 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     if verification.checked and cluster.system.facts.is_plugin:
         note = "followers may have served the leader's copy"
         verification = replace(verification, note="; ".join(filter(None, (verification.note, note))))
-    if verification.asked and session.late is not None:
-        await session.late.keep(run, log, phantoms)
+    if verification.asked and session.late_check is not None:
+        await session.late_check.add_run(run, log, phantoms)
     run.findings.append(replace(durability_finding(verification), evidence=violations.evidence(history)))
     session.emit(VerificationEnded(run.name, verification))
     return verification
 
 
-async def _wait_for_all_caught_up(session: Session, standing: _Standing, detail: str) -> tuple[UnreadNode, ...]:
+async def _wait_for_all_caught_up(session: Session, standing: _CatchUpStatus, detail: str) -> tuple[UnreadNode, ...]:
     """Wait as long as a node is worth waiting for, at most ``--wait``; returns the nodes that can't be read."""
     monitor, stop, announced = session.cluster.monitor, session.stop_verifying, ""
 
     def over(view: ClusterView) -> bool:
         nonlocal announced
-        left = standing.look(view)
+        left = standing.update(view)
         text = " and ".join(f"{monitor.names[one.node]} ({one.why})" for one in left)
         if left and text != announced and not stop.is_set():
             announced = text
@@ -94,49 +94,53 @@ async def _wait_for_all_caught_up(session: Session, standing: _Standing, detail:
     return standing.unreadable()
 
 
-class _Standing:
+class _CatchUpStatus:
     """Tells the durability check which nodes lag behind the cluster, and which are worth waiting for."""
 
-    def __init__(self, cluster: Connection, wait_s: float, run_began: float) -> None:
+    def __init__(self, cluster: ClusterConnection, wait_s: float, run_began: float) -> None:
         self._monitor = cluster.monitor
         self._incidents = cluster.incidents
         self._wait_s = wait_s
         self._run_began = run_began
-        self._catch_up = CatchUp()
+        self._catch_up = CatchUpTracker()
         self._begun = cluster.monitor.view.at
-        self._behind: tuple[Behind, ...] = ()
+        self._behind: tuple[LaggingNode, ...] = ()
 
-    def look(self, view: ClusterView) -> tuple[Behind, ...]:
+    def update(self, view: ClusterView) -> tuple[LaggingNode, ...]:
         """Update the status from a view, and return the nodes that are worth waiting for."""
-        self._behind = self._catch_up.behind(view, self._returned())
-        return awaited(self._behind, view.membership, self._hurt(view), view.at, self._wait_s, self._run_began)
+        self._behind = self._catch_up.behind(view, self._fault_undone_at_by_node())
+        return nodes_to_wait_for(
+            self._behind, view.membership, self._faulted_nodes(view), view.at, self._wait_s, self._run_began
+        )
 
-    def _returned(self) -> dict[str, float]:
-        return {fault.node: fault.at for fault in self._incidents.faults if fault.kind not in HURTING}
+    def _fault_undone_at_by_node(self) -> dict[str, float]:
+        return {fault.node: fault.at for fault in self._incidents.faults if fault.kind not in ALL_FAULTS}
 
-    def _hurt(self, view: ClusterView) -> set[str]:
+    def _faulted_nodes(self, view: ClusterView) -> set[str]:
         """Return the nodes with an active fault. A killed or paused node that responds was revived by someone else."""
-        standing = self._incidents.injector.standing()
+        standing = self._incidents.injector.active_faults()
         from_leader = {end for one in standing if one.peer and view.leader in one.nodes for end in one.nodes}
         return {node for node in from_leader if node != view.leader} | {
-            one.node for one in standing if one.kind in CUT_OFF or (one.kind in AWAY and one.node not in view.answering)
+            one.node
+            for one in standing
+            if one.kind in CUT_OFF or (one.kind in REMOVES_NODE and one.node not in view.responding)
         }
 
     def unreadable(self) -> tuple[UnreadNode, ...]:
         """Return the nodes that can't be blamed for missing writes: unresponsive, or cut off by this program."""
         view = self._monitor.view
-        hurt = self._hurt(view)
+        hurt = self._faulted_nodes(view)
         return tuple(
-            UnreadNode(one.node, one.words(view.at, self._begun))
+            UnreadNode(one.node, one.describe(view.at, self._begun))
             for one in self._behind
-            if one.node in hurt or not one.answers
+            if one.node in hurt or not one.responds
         )
 
     def why_behind(self, node: str) -> str:
         view = self._monitor.view
-        self.look(view)
+        self.update(view)
         behind = next((one for one in self._behind if one.node == node), None)
-        return behind.words(view.at, self._begun) if behind is not None else ""
+        return behind.describe(view.at, self._begun) if behind is not None else ""
 
     def worth_waiting(self, node: str) -> bool:
-        return any(one.node == node for one in self.look(self._monitor.view))
+        return any(one.node == node for one in self.update(self._monitor.view))

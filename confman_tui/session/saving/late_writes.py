@@ -6,15 +6,15 @@ import asyncio
 import contextlib
 from collections.abc import Callable, Sequence
 
-from confman_tui.checks.durability.late import LateReading, LateWrites
+from confman_tui.checks.durability.late import LatePhantomResult, RefusedWrites
 from confman_tui.core.clock import Clock
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import BrokenKey
 from confman_tui.session.events import LateWritesFound, Level, NoticeGiven, Phase, PhaseChanged, Sink
 from confman_tui.session.saving.run_recorder import ScenarioRun
-from confman_tui.session.target.connection import Connection
+from confman_tui.session.target.connection import ClusterConnection
 
-LEAVING_S = 1.0
+READ_TIMEOUT_ON_QUIT_S = 1.0
 
 Amend = Callable[[ScenarioRun, Sequence[BrokenKey]], None]
 """Adds late phantoms to the results of a run, or of the repeated runs of which it was the last."""
@@ -23,20 +23,22 @@ Amend = Callable[[ScenarioRun, Sequence[BrokenKey]], None]
 class LateCheck:
     """Re-reads one cluster's rejected writes to find any that were applied late. Used on the session's loop."""
 
-    def __init__(self, cluster: Connection, emit: Sink, amend: Amend, leaving: asyncio.Event, clock: Clock) -> None:
+    def __init__(
+        self, cluster: ClusterConnection, emit: Sink, amend: Amend, leaving: asyncio.Event, clock: Clock
+    ) -> None:
         """``amend`` is called at shutdown, when the results are complete. ``leaving`` is set when the user quits."""
         self._cluster = cluster
         self._emit = emit
         self._amend = amend
         self._leaving = leaving
         self._clock = clock
-        self._writes = LateWrites()
+        self._writes = RefusedWrites()
         self._runs: dict[str, ScenarioRun] = {}
         self._found: dict[str, list[BrokenKey]] = {}
 
-    async def keep(self, run: ScenarioRun, log: OperationLog, phantoms: set[str]) -> None:
+    async def add_run(self, run: ScenarioRun, log: OperationLog, phantoms: set[str]) -> None:
         """Remember the rejected writes of a run that was just verified. ``phantoms``: the keys already found."""
-        await self._writes.take_in(run.stem, log, run.plan.payload_bytes, run.entries_before, phantoms)
+        await self._writes.add_run(run.stem, log, run.plan.payload_bytes, run.entries_before, phantoms)
         if len(self._writes):
             self._runs[run.stem] = run
 
@@ -50,13 +52,13 @@ class LateCheck:
         if not len(self._writes):
             return
         if (wait_s := self._writes.last_ended + late_s - self._clock()) > 0 and not self._leaving.is_set():
-            self._phase(f"waiting {wait_s:.0f} s for late effects of rejected writes")
+            self._report_phase(f"waiting {wait_s:.0f} s for late effects of rejected writes")
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(self._leaving.wait(), wait_s)
         count = len(self._writes)
-        self._phase(f"{count:,} rejected write{'s' * (count != 1)} again, for late effects")
+        self._report_phase(f"{count:,} rejected write{'s' * (count != 1)} again, for late effects")
         await self._read()
-        self._writes = LateWrites()
+        self._writes = RefusedWrites()
         for name, keys in self._found.items():
             self._amend(self._runs[name], keys)
         self._found = {}
@@ -64,17 +66,17 @@ class LateCheck:
     async def _read(self) -> None:
         monitor, writes = self._cluster.monitor, self._writes
         nodes = monitor.view.readable
-        reading, stop = LateReading(total=len(writes)), asyncio.Event()
+        reading, stop = LatePhantomResult(total=len(writes)), asyncio.Event()
         task = asyncio.create_task(
             writes.read(
-                self._cluster.client, [node for node in monitor.answering() if node in nodes], nodes, stop, reading
+                self._cluster.client, [node for node in monitor.responding() if node in nodes], nodes, stop, reading
             )
         )
         leaving = asyncio.create_task(self._leaving.wait())
         await asyncio.wait({task, leaving}, return_when=asyncio.FIRST_COMPLETED)
         leaving.cancel()
         if not task.done():
-            _, late = await asyncio.wait({task}, timeout=LEAVING_S)
+            _, late = await asyncio.wait({task}, timeout=READ_TIMEOUT_ON_QUIT_S)
             if late:
                 stop.set()
                 task.cancel()
@@ -88,5 +90,5 @@ class LateCheck:
         if isinstance(results[0], Exception):
             raise results[0]
 
-    def _phase(self, detail: str) -> None:
+    def _report_phase(self, detail: str) -> None:
         self._emit(PhaseChanged(Phase.VERIFYING, self._clock(), detail))

@@ -9,7 +9,7 @@ from math import inf
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.faults.report import failed_to_return, faults_finding
+from confman_tui.faults.report import failed_to_recover, faults_finding
 from confman_tui.history.finding import Finding
 from confman_tui.results.model import CommandRun, RunFault
 from confman_tui.settings.fault_kinds import FaultKind
@@ -39,10 +39,10 @@ class RunFaults:
     def cycles(self) -> list[FaultCycle]:
         return self._injector.log.cycles[self._first_cycle :]
 
-    def planned(self, request: Fault, step: FaultStep, planned_s: float) -> None:
+    def note_planned(self, request: Fault, step: FaultStep, planned_s: float) -> None:
         self._planned[request] = (step, planned_s)
 
-    def missed(self, at: float, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
+    def note_missed(self, at: float, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
         """Record a scheduled fault or undo that was not possible."""
         self._missed.append((at, kind, node, step, planned_s, why))
         if kind is step.kind:
@@ -52,7 +52,7 @@ class RunFaults:
         """Check that each fault took effect and each node recovered; None without faults."""
         log, cycles = self._injector.log, self.cycles
         for cycle in cycles:
-            cycle.in_verdict = failed_to_return(cycle)
+            cycle.in_verdict = failed_to_recover(cycle)
         return faults_finding(cycles, self.skipped, elections, self._injector.remedy, self.ended, log.down())
 
     def other_nodes_down(self) -> list[str]:

@@ -59,19 +59,19 @@ class RunFiles:
         self.prefix = directory / f"{settings.tier}-{name}"
         self._timeline = TimelineWriter(path_of(directory, settings.tier, name, "timeline.csv"), nodes)
         self._timeline_file: Path | None = None
-        self._report_troubles()
+        self._report_write_errors()
 
-    def _report_troubles(self) -> None:
+    def _report_write_errors(self) -> None:
         for one in (self._timeline, *self._logs):
             if one is not None:
                 self._report(one.trouble)
 
-    def latencies(self, sample: SecondSample) -> None:
+    def write_latencies(self, sample: SecondSample) -> None:
         for log, kinds in zip(self._logs, (READ_KINDS, WRITE_KINDS), strict=True):
             if log is not None:
-                log.second(sample.start, sample.end, sample.of(kinds).latencies)
+                log.append_interval(sample.start, sample.end, sample.combined(kinds).latencies)
 
-    def row(
+    def write_timeline_row(
         self,
         sample: SecondSample,
         view: ClusterView,
@@ -80,14 +80,14 @@ class RunFiles:
         generator: GeneratorSample | None,
         metrics: Mapping[str, NodeActivity],
     ) -> None:
-        self._timeline.row(sample, view, marks, without_writes, generator, metrics)
-        self._report_troubles()
+        self._timeline.append_row(sample, view, marks, without_writes, generator, metrics)
+        self._report_write_errors()
 
     def close(self) -> None:
         self._timeline_file = self._timeline.close()
         for log in filter(None, self._logs):
             log.close()
-        self._report_troubles()
+        self._report_write_errors()
 
     def publish(self, outcome: RunOutcome) -> RunOutcome:
         """Publish the complete files in the output folder; returns the outcome with their names."""

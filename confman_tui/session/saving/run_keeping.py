@@ -11,47 +11,47 @@ import contextlib
 from collections.abc import Mapping
 from typing import Any, Protocol
 
-from confman_tui.cluster.watched import Watched
+from confman_tui.cluster.watched import WatchSummary
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_UNWRITTEN
 from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.model import DrillEnded, Series, SeriesKind
-from confman_tui.results.store.circumstances import Circumstances, circumstances_here
-from confman_tui.results.store.manifest import Figures, Kind
-from confman_tui.results.store.measured import fields_of
+from confman_tui.results.model import DrillEnded, RunSeries, SeriesKind
+from confman_tui.results.store.circumstances import RunEnvironment, collect_environment
+from confman_tui.results.store.manifest import ManifestMetrics, RunKind
+from confman_tui.results.store.measured import verdict_fields
 from confman_tui.results.store.run_folder import RunFolder, id_for
 from confman_tui.results.store.writer import ResultWriter
 from confman_tui.results.verdict import Verdict
 from confman_tui.session.event_log.recording import Recording, StateEvents
 from confman_tui.session.events import Event, Level, Phase, PhaseChanged, ScenarioEnded
-from confman_tui.session.saving.run_manifest import manifest_for, planned
+from confman_tui.session.saving.run_manifest import manifest_fields_of_plan, manifest_for
 from confman_tui.session.saving.run_recorder import ScenarioRun
-from confman_tui.session.target.connection import Connection
+from confman_tui.session.target.connection import ClusterConnection
 from confman_tui.settings import Settings
-from confman_tui.settings.fault_schedule import written
-from confman_tui.settings.scenarios import DRILL_NAME, ran_as
+from confman_tui.settings.fault_schedule import format_schedule
+from confman_tui.settings.scenarios import DRILL_NAME, name_with_users
 from confman_tui.settings.setting import WATCH
 
 
-class Keeps(Protocol):
+class SavingSession(Protocol):
     """What this module needs from `confman_tui.session.session.Session`."""
 
     clock: Clock
 
     @property
-    def cluster(self) -> Connection: ...
+    def cluster(self) -> ClusterConnection: ...
 
     def cluster_summary(self) -> dict[str, object]: ...
 
-    def notice(self, text: str, level: Level, *, calls_for: int) -> None: ...
+    def notice(self, text: str, level: Level, *, exit_code: int) -> None: ...
 
 
-class RunKeeping:
+class RunSaver:
     """Manages the folders and event recordings of the runs in progress. Used on the session's loop."""
 
-    def __init__(self, session: Keeps) -> None:
+    def __init__(self, session: SavingSession) -> None:
         self._session = session
-        self._here: Circumstances | None = None
+        self._environment: RunEnvironment | None = None
         self._state = StateEvents()
         self._run: Recording | None = None
         """The recording of the latest run; None after its end."""
@@ -60,13 +60,13 @@ class RunKeeping:
         self._series_group = self._group = ""
         """The ID of the first of the repeated runs in progress."""
 
-    async def look_around(self) -> None:
+    async def collect_environment(self) -> None:
         """Collect facts about the machine and the program before the first run; reads some files."""
-        if self._here is None:
-            self._here = await asyncio.to_thread(circumstances_here)
+        if self._environment is None:
+            self._environment = await asyncio.to_thread(collect_environment)
 
-    def take(self, event: Event) -> None:
-        self._state.take(event)
+    def record_event(self, event: Event) -> None:
+        self._state.update(event)
         run, series = self._run, self._series
         if run is None and series is None:
             return
@@ -77,7 +77,7 @@ class RunKeeping:
         if run is None:
             return
         if isinstance(event, DrillEnded) or (
-            isinstance(event, ScenarioEnded) and event.result.of_scenario != DRILL_NAME
+            isinstance(event, ScenarioEnded) and event.result.catalogue_name != DRILL_NAME
         ):
             run.end_soon(at)
         elif run.is_over(at):
@@ -91,34 +91,34 @@ class RunKeeping:
         """Create a run's folder just before its first users start."""
         self._end_run()
         parent = self._series.folder.id if self._series is not None else ""
-        kind: Kind = "drill" if run.name == DRILL_NAME else "step" if run.is_step else "scenario"
+        kind: RunKind = "drill" if run.name == DRILL_NAME else "step" if run.is_step else "scenario"
         if number == 1:
             self._group = ""
-        more = planned(run.plan, run.entries_before) | {"faults": written(run.faults.schedule)}
+        more = manifest_fields_of_plan(run.plan, run.entries_before) | {"faults": format_schedule(run.faults.schedule)}
         more |= {"parent": parent, "repeat": number, "repeats": runs, "group": self._group}
         # a step of a series has the scenario's plain name, without its number of users
         plan = run.plan
-        name = ran_as(plan.scenario, plan.users) if run.is_step and plan.rate is None else run.name
+        name = name_with_users(plan.scenario, plan.users) if run.is_step and plan.rate is None else run.name
         folder = self._new_folder(kind, name, run.settings, more)
         if folder is not None and runs > 1 and number == 1:
             self._group = folder.id
-            self._update(folder, group=folder.id)
+            self._update_manifest(folder, group=folder.id)
         run.writer.folder = folder
-        self._run = self._recording(folder)
+        self._run = self._start_recording(folder)
 
     def _end_run(self) -> None:
         recording, self._run = self._run, None
         if recording is not None:
-            self._end(recording)
+            self._close_recording(recording)
 
-    def _end(self, recording: Recording) -> None:
+    def _close_recording(self, recording: Recording) -> None:
         recording.close()
         if not recording.folder.manifest.complete and recording.folder.manifest.ended is None:
-            self._update(recording.folder, ended=self._session.clock())
+            self._update_manifest(recording.folder, ended=self._session.clock())
 
     # -- series
 
-    def begin_series(self, series: Series, settings: Settings, fields: Mapping[str, Any] | None = None) -> str:
+    def begin_series(self, series: RunSeries, settings: Settings, fields: Mapping[str, Any] | None = None) -> str:
         """Create the folder of a series or sweep; later runs are its steps. Returns its ID, or "" on failure."""
         self._end_run()
         sweep = series.kind is SeriesKind.ENTRIES
@@ -127,28 +127,30 @@ class RunKeeping:
         folder = self._new_folder("sweep" if sweep else "series", name, settings, {**more, **(fields or {})})
         if folder is not None and folder.manifest.repeats > 1:
             self._series_group = folder.id if folder.manifest.repeat == 1 else self._series_group
-            self._update(folder, group=self._series_group)
-        self._series = self._recording(folder)
+            self._update_manifest(folder, group=self._series_group)
+        self._series = self._start_recording(folder)
         if folder is None:
             return ""
         self._series_folders[folder.id] = folder
         return folder.id
 
-    def end_series(self, ended: Series, settings: Settings) -> Series:
+    def end_series(self, ended: RunSeries, settings: Settings) -> RunSeries:
         """Save a series that is over or was stopped; returns it with the names of its files."""
         at, folder = self._session.clock(), self._series_folders.get(ended.run_id)
         return self.amend_series(ended, settings, ended=at, duration_s=at - folder.manifest.started if folder else None)
 
-    def amend_series(self, series: Series, settings: Settings, /, **manifest: Any) -> Series:
+    def amend_series(self, series: RunSeries, settings: Settings, /, **manifest: Any) -> RunSeries:
         """Save a series again, after late phantoms were found in one of its steps."""
         folder = self._series_folders.get(series.run_id)
-        return ResultWriter(settings, self._session.cluster_summary, self._complain, folder).series(series, **manifest)
+        return ResultWriter(settings, self._session.cluster_summary, self._report_error, folder).series(
+            series, **manifest
+        )
 
-    def series_announced(self) -> None:
+    def close_series_recording(self) -> None:
         """Finish the recording after the series' end was reported."""
         recording, self._series = self._series, None
         if recording is not None:
-            self._end(recording)
+            self._close_recording(recording)
 
     def drop_series(self) -> None:
         """Remove the folder of a series without any measured step."""
@@ -162,28 +164,28 @@ class RunKeeping:
     def begin_watch(self, settings: Settings) -> None:
         at = self._session.clock()
         more = {"id": id_for(at, WATCH), "tier": "", "payload_bytes": None}
-        self._series = self._recording(self._new_folder("watch", WATCH, settings, more), sparse=True)
+        self._series = self._start_recording(self._new_folder("watch", WATCH, settings, more), sparse=True)
 
-    def end_watch(self, watched: Watched, verdict: Verdict) -> None:
+    def end_watch(self, watched: WatchSummary, verdict: Verdict) -> None:
         if self._series is not None:
             at, folder = self._session.clock(), self._series.folder
-            figures = Figures(elections=sum(watched.elections.values()), **fields_of(verdict))
+            figures = ManifestMetrics(elections=sum(watched.elections.values()), **verdict_fields(verdict))
             duration_s = at - folder.manifest.started
-            self._update(folder, complete=True, ended=at, duration_s=duration_s, figures=figures)
+            self._update_manifest(folder, complete=True, ended=at, duration_s=duration_s, figures=figures)
 
     # -- errors
 
-    def _new_folder(self, kind: Kind, name: str, settings: Settings, more: dict[str, Any]) -> RunFolder | None:
+    def _new_folder(self, kind: RunKind, name: str, settings: Settings, more: dict[str, Any]) -> RunFolder | None:
         session = self._session
-        here = self._here or circumstances_here()
+        here = self._environment or collect_environment()
         manifest = manifest_for(kind, name, session.clock(), settings, session.cluster, here, **more)
         try:
             return RunFolder(settings.output_dir, manifest)
         except ResultsError as error:
-            self._complain(error)
+            self._report_error(error)
             return None
 
-    def _recording(self, folder: RunFolder | None, *, sparse: bool = False) -> Recording | None:
+    def _start_recording(self, folder: RunFolder | None, *, sparse: bool = False) -> Recording | None:
         if folder is None:
             return None
         loop = asyncio.get_running_loop()
@@ -191,19 +193,19 @@ class RunKeeping:
         def complain(sentence: str) -> None:
             # on the writing thread; the loop may be gone if the user left at once
             with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(self._complain, sentence)
+                loop.call_soon_threadsafe(self._report_error, sentence)
 
         return Recording(folder, self._session.clock(), self._state, complain, sparse=sparse)
 
-    def _update(self, folder: RunFolder, **changes: Any) -> None:
+    def _update_manifest(self, folder: RunFolder, **changes: Any) -> None:
         try:
             folder.update(**changes)
         except ResultsError as error:
-            self._complain(error)
+            self._report_error(error)
 
-    def _complain(self, error: ResultsError | str) -> None:
-        self._session.notice(str(error), Level.ERROR, calls_for=EXIT_UNWRITTEN)
+    def _report_error(self, error: ResultsError | str) -> None:
+        self._session.notice(str(error), Level.ERROR, exit_code=EXIT_UNWRITTEN)
 
     def close(self) -> None:
         self._end_run()
-        self.series_announced()
+        self.close_series_recording()

@@ -7,16 +7,22 @@ from typing import Any
 import msgspec
 
 from confman_tui.load.run_model import RunPlan
-from confman_tui.results.store.circumstances import Circumstances
-from confman_tui.results.store.manifest import Cluster, Kind, Manifest, Watch
+from confman_tui.results.store.circumstances import RunEnvironment
+from confman_tui.results.store.manifest import ClusterInfo, Manifest, MonitoringInfo, RunKind
 from confman_tui.results.store.run_folder import id_for
-from confman_tui.session.target.connection import Connection
+from confman_tui.session.target.connection import ClusterConnection
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import Routing, Target
 
 
 def manifest_for(
-    kind: Kind, name: str, at: float, settings: Settings, cluster: Connection, here: Circumstances, **more: Any
+    kind: RunKind,
+    name: str,
+    at: float,
+    settings: Settings,
+    cluster: ClusterConnection,
+    environment: RunEnvironment,
+    **more: Any,
 ) -> Manifest:
     """Return the manifest of a run that begins at ``at``. Fields in ``more`` take precedence."""
     common = Manifest(
@@ -25,16 +31,16 @@ def manifest_for(
         started=at,
         scenario=name,
         tier=settings.tier,
-        label=settings.hide(settings.label or ""),
+        label=settings.redact(settings.label or ""),
         payload_bytes=settings.payload_bytes,
         workers=settings.workers + settings.expect_workers,
         request_timeout_s=settings.request_timeout_s,
         poll_timeout_s=settings.poll_timeout_s,
-        watch=Watch(poll_s=settings.poll_s, alert_s=settings.poll_alert_s, probe_s=settings.probe_s),
+        watch=MonitoringInfo(poll_s=settings.poll_s, alert_s=settings.poll_alert_s, probe_s=settings.probe_s),
         protocol=cluster.found.access.protocol,
-        versions=here.versions,
-        machine=here.machine,
-        cluster=Cluster(
+        versions=environment.versions,
+        machine=environment.machine,
+        cluster=ClusterInfo(
             nodes=cluster.nodes,
             entry=cluster.entry,
             context=(settings.context or "") if cluster.demo is None else "",
@@ -48,15 +54,15 @@ def manifest_for(
             server_version=cluster.found.version,
             consistency=settings.consistency or next(iter(cluster.system.facts.consistencies), ""),
         ),
-        git_commit=here.git_commit,
-        git_branch=here.git_branch,
-        writer_pid=here.pid,
-        writer_started=here.started,
+        git_commit=environment.git_commit,
+        git_branch=environment.git_branch,
+        writer_pid=environment.pid,
+        writer_started=environment.started,
     )
     return msgspec.structs.replace(common, **more)
 
 
-def planned(plan: RunPlan, entries_before: int) -> dict[str, Any]:
+def manifest_fields_of_plan(plan: RunPlan, entries_before: int) -> dict[str, Any]:
     return {
         "of_scenario": plan.scenario,
         "workload": plan.workload.description,

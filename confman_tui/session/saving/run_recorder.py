@@ -18,16 +18,16 @@ from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_UNWRITTEN, ExitReason
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.engine import Engine
-from confman_tui.load.generator_use import UseTotals
+from confman_tui.load.generator_use import GeneratorUseTotals
 from confman_tui.load.run_model import Cause, RunOutcome, RunPlan, SecondSample
-from confman_tui.load.saturation import BoundRule, GeneratorSample
-from confman_tui.results.account import Account
+from confman_tui.load.saturation import GeneratorBoundDetector, GeneratorSample
+from confman_tui.results.account import RunTimeline
 from confman_tui.results.files.timeline_csv import (
-    bound_mark,
+    downtime_mark,
     election_mark,
     fault_mark,
+    generator_bound_mark,
     rate_mark,
-    window_mark,
 )
 from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
 from confman_tui.results.store.run_folder import RunFolder
@@ -50,10 +50,10 @@ from confman_tui.session.monitors.streams import StreamMonitor
 from confman_tui.session.monitors.threshold_watch import ThresholdWatch
 from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.session.saving.run_files import RunFiles
-from confman_tui.session.target.connection import Connection
+from confman_tui.session.target.connection import ClusterConnection
 from confman_tui.settings import Settings
-from confman_tui.settings.fault_schedule import Schedule, written
-from confman_tui.settings.scenarios import Target, ran_as
+from confman_tui.settings.fault_schedule import Schedule, format_schedule
+from confman_tui.settings.scenarios import Target, name_with_users
 from confman_tui.settings.values import MAX_RATE, MIN_RATE
 from confman_tui.workloads.data.space import Space
 
@@ -68,7 +68,7 @@ class ScenarioRun:
 
     outcome: RunOutcome | None = None
     """Set by the caller within `recording` when the engine's run has ended."""
-    own: ScenarioResult | None = None
+    own_result: ScenarioResult | None = None
     """The result of this run alone (not of its repeats), once it is saved."""
     is_step: bool
     name: str
@@ -76,7 +76,7 @@ class ScenarioRun:
     stem: str
     """The run's file names, without the tier."""
     faults: RunFaults
-    _reported: set[str]
+    _reported_errors: set[str]
     _scraped: dict[str, float]
     """By node: the end of the last scrape that is in the timeline."""
 
@@ -86,7 +86,7 @@ class ScenarioRun:
         settings: Settings,
         entries_before: int,
         engine: Engine,
-        cluster: Connection,
+        cluster: ClusterConnection,
         emit: Sink,
         clock: Clock,
         *,
@@ -100,13 +100,13 @@ class ScenarioRun:
         ``is_trial`` marks a trial of a capacity search."""
         self.plan = plan
         self.entries_before = entries_before
-        self.account = Account()
+        self.timeline = RunTimeline()
         self.findings: list[Finding] = []
         self.availability = ReadAvailability(cluster.monitor.view.readable, plan.request_timeout_s)
         self.is_step, self._is_trial = bool(stem), is_trial
         # the number of users of an open loop follows from its rate, so it is not part of the name
         named = bool(stem) or plan.rate is not None
-        self.name = plan.scenario if named else ran_as(plan.scenario, plan.users)
+        self.name = plan.scenario if named else name_with_users(plan.scenario, plan.users)
         self.stem = stem or self.name
         self.faults = RunFaults(cluster.incidents.injector, schedule)
         self.streams = StreamMonitor(plan, cluster.monitor, cluster.client, emit, clock)
@@ -119,14 +119,14 @@ class ScenarioRun:
         self._clock = clock
         self._loop = asyncio.get_running_loop()
         self._marks: list[str] = []
-        self._without_writes = False
-        self._reported = set()
-        self._bound = BoundRule(plan, usable_cores())
-        self._use = UseTotals()
+        self._in_write_downtime = False
+        self._reported_errors = set()
+        self._generator_bound_rule = GeneratorBoundDetector(plan, usable_cores())
+        self._generator_use = GeneratorUseTotals()
         self._watch_use: WatchUse | None = None
         self._began = clock()
         self._scraped = {}
-        self._space, self._written, self._full = space or Space(), 0, ""
+        self._space, self._written, self._quota_stop_reason = space or Space(), 0, ""
         self._resetting_s = 0
         self._rate = plan.rate
         self._rates: list[tuple[float, float]] = []
@@ -140,17 +140,17 @@ class ScenarioRun:
 
     # -- events during the run
 
-    def take(self, event: Event) -> None:
-        elections = len(self.account.elections)
-        self.account.take(event)
+    def record_event(self, event: Event) -> None:
+        elections = len(self.timeline.elections)
+        self.timeline.add_event(event)
         match event:
             case FaultCaused(fault):
                 self.note_began()
                 self._marks.append(fault_mark(fault))
-            case ElectionMeasured(election) if len(self.account.elections) > elections:
+            case ElectionMeasured(election) if len(self.timeline.elections) > elections:
                 self._marks.append(election_mark(election))
             case WritesAcknowledged(open_window=window) if window is not None:
-                self._without_writes = True
+                self._in_write_downtime = True
 
     def note_began(self) -> None:
         """Note when the first users started, as soon as that is known."""
@@ -189,27 +189,29 @@ class ScenarioRun:
     def record_sample(self, sample: SecondSample) -> None:
         """Pass a second's sample to the files, the thresholds, the election meter and the front end."""
         view = self._monitor.view
-        used = self._cluster.watch.latest
-        self._cluster.watch.align(sample.end)
+        used = self._cluster.generator_monitor.latest
+        self._cluster.generator_monitor.align(sample.end)
         self._note_generator(sample, used)
         if self._files is not None:
-            self._files.latencies(sample)
-        self._thresholds.second(sample, self.account.elections, running=self.outcome is None)
-        self._stop_before_full(sample)
+            self._files.write_latencies(sample)
+        self._thresholds.check_second(sample, self.timeline.elections, running=self.outcome is None)
+        self._stop_before_quota_is_full(sample)
         self._warn_of_connection_limit(sample)
         self._cluster.incidents.on_sample(sample)
         sample = sample.compacted()
-        self._emit(SampleRecorded(self.plan.scenario, sample, view.leader, view.term, used, self._bound.lasting))
-        self._row(sample, view, used)
+        self._emit(
+            SampleRecorded(self.plan.scenario, sample, view.leader, view.term, used, self._generator_bound_rule.ongoing)
+        )
+        self._write_timeline_row(sample, view, used)
 
-    def _stop_before_full(self, sample: SecondSample) -> None:
+    def _stop_before_quota_is_full(self, sample: SecondSample) -> None:
         self._written += sample.writes_ok
         soon, size = STOPS_WITHIN_S * sample.writes_ok, self.plan.value_bytes
         # the polled size includes what other clients write
-        fits = self._space.holds(self._written + soon, size) and self._cluster.dataset.polled_space.holds(soon, size)
-        if not (self._full or self.outcome or fits):
-            self._full = "its writes were about to use up the cluster's quota"
-            self._emit(NoticeGiven(Level.WARNING, f"{self.name} is stopped: {self._full}", self._clock()))
+        fits = self._space.fits(self._written + soon, size) and self._cluster.dataset.polled_space.fits(soon, size)
+        if not (self._quota_stop_reason or self.outcome or fits):
+            self._quota_stop_reason = "its writes were about to use up the cluster's quota"
+            self._emit(NoticeGiven(Level.WARNING, f"{self.name} is stopped: {self._quota_stop_reason}", self._clock()))
             self._engine.stop_run()
 
     def _warn_of_connection_limit(self, sample: SecondSample) -> None:
@@ -221,26 +223,26 @@ class ScenarioRun:
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
 
     def _note_generator(self, sample: SecondSample, used: GeneratorSample | None) -> None:
-        first = self._bound.verdict is None
-        self._use.add(sample, used)
-        if not self._bound.add(sample, used):
+        first = self._generator_bound_rule.verdict is None
+        self._generator_use.add(sample, used)
+        if not self._generator_bound_rule.add(sample, used):
             return
-        bound = self._bound.lasting
+        bound = self._generator_bound_rule.ongoing
         assert bound is not None
-        self._marks.append(bound_mark(bound))
+        self._marks.append(generator_bound_mark(bound))
         if first:
             self._emit(GeneratorLimitReached(self.plan.scenario, self._clock(), bound))
 
-    def _row(self, sample: SecondSample, view: ClusterView, used: GeneratorSample | None) -> None:
-        closed = [window for window in self.account.windows if window.end is not None and window.end >= sample.start]
-        marks = [*self._marks, *(window_mark(window) for window in closed if window.end and window.end < sample.end)]
-        without = self._without_writes or any(window.start < sample.end for window in closed)
+    def _write_timeline_row(self, sample: SecondSample, view: ClusterView, used: GeneratorSample | None) -> None:
+        closed = [window for window in self.timeline.windows if window.end is not None and window.end >= sample.start]
+        marks = [*self._marks, *(downtime_mark(window) for window in closed if window.end and window.end < sample.end)]
+        without = self._in_write_downtime or any(window.start < sample.end for window in closed)
         self._marks.clear()
-        self._without_writes = self._monitor.open_window is not None
+        self._in_write_downtime = self._monitor.open_window is not None
         if self._files is not None:
-            self._files.row(sample, view, marks, without, used, self._new_metrics())
+            self._files.write_timeline_row(sample, view, marks, without, used, self._metrics_since_last_row())
 
-    def _new_metrics(self) -> dict[str, NodeActivity]:
+    def _metrics_since_last_row(self) -> dict[str, NodeActivity]:
         metrics, new = self._monitor.metrics, dict[str, NodeActivity]()
         for node in self._monitor.nodes:
             activity = metrics.activity_in_run(node, self._scraped.get(node, self._began))
@@ -250,8 +252,8 @@ class ScenarioRun:
 
     def report_unwritten(self, trouble: str) -> None:
         """Report a file that can't be written, at once and only once. Empty: there is no problem."""
-        if trouble and trouble not in self._reported:
-            self._reported.add(trouble)
+        if trouble and trouble not in self._reported_errors:
+            self._reported_errors.add(trouble)
             self._emit(NoticeGiven(Level.ERROR, trouble, self._clock(), EXIT_UNWRITTEN))
 
     # -- the run and its end
@@ -266,15 +268,15 @@ class ScenarioRun:
         files = self._files = RunFiles(
             self.plan, self.settings, self.folder, names, self._monitor.nodes, at, self.report_unwritten
         )
-        self._cluster.watch.begin_run()
-        used_before = self._monitor.watch_use()
+        self._cluster.generator_monitor.begin_run()
+        used_before = self._monitor.polling_load()
         self._thresholds.begin()
         try:
             try:
                 yield replace(self.plan, csv_prefix=files.prefix)
             finally:
                 files.close()
-                self._watch_use = self._monitor.watch_use().since(used_before)
+                self._watch_use = self._monitor.polling_load().since(used_before)
             if self.outcome is not None:
                 self.outcome = files.publish(self.outcome)
         finally:
@@ -292,7 +294,7 @@ class ScenarioRun:
         """Build the run's result without saving it. ``registry`` is the tier's key file. ``ended_as_meant``: stopping
         was the planned end of a run without a duration. ``interrupted``: the program was ended meanwhile."""
         assert self.outcome is not None
-        aborted = self._thresholds.aborted or self._full
+        aborted = self._thresholds.aborted or self._quota_stop_reason
         outcome = self.outcome
         if ended_as_meant and not aborted:
             outcome = replace(outcome, stopped_early=False)
@@ -307,10 +309,10 @@ class ScenarioRun:
             payload_bytes=self.plan.value_bytes,
             entries_before=self.entries_before,
             outcome=outcome,
-            elections=tuple(self.account.elections),
-            membership_changes=self.account.watched.member_changes,
-            returns=tuple(self.account.returns),
-            outages=self.account.outages(began, outcome.ended),
+            elections=tuple(self.timeline.elections),
+            membership_changes=self.timeline.watched.member_changes,
+            returns=tuple(self.timeline.returns),
+            outages=self.timeline.outages(began, outcome.ended),
             availability=self._nodes_availability(outcome, checked=reads_verdict is not None),
             verification=verification,
             findings=tuple(self.findings),
@@ -324,12 +326,12 @@ class ScenarioRun:
             reads=self.plan.reads if self.plan.target is Target.ANY else None,
             rate_changes=tuple(RateChange(at - outcome.started, rate) for at, rate in self._rates),
             warmup_s=self.plan.warmup_s,
-            generator=self._use.use(),
+            generator=self._generator_use.summary(),
             watch=self._watch_use,
-            generator_bound=self._bound.verdict,
-            note=_note(outcome, aborted),
+            generator_bound=self._generator_bound_rule.verdict,
+            note=_result_note(outcome, aborted),
             faults=self.faults.as_results(began),
-            fault_schedule=written(self.faults.schedule),
+            fault_schedule=format_schedule(self.faults.schedule),
             node_metrics=self._node_metrics(outcome),
             fsync=self._cluster.fsync,
             protocol=self.plan.access.protocol,
@@ -339,7 +341,7 @@ class ScenarioRun:
             strict_reads=self.settings.check_reads == "strict",
             troubles=(INTERRUPTED,) if interrupted and outcome.stopped_early else (),
         )
-        return replace(result, thresholds=self._thresholds.final(result))
+        return replace(result, thresholds=self._thresholds.final_results(result))
 
     def _node_metrics(self, outcome: RunOutcome) -> tuple[NodeMetrics, ...]:
         began, ended = outcome.started - self.plan.warmup_s, outcome.ended
@@ -352,28 +354,28 @@ class ScenarioRun:
         ``own`` is this run's result alone, for its own folder, if that differs. ``again``: the result was saved before.
         """
         result = replace(result, run_id=self.folder.id if self.folder is not None else "")
-        self.keep(replace(own or result, run_id=result.run_id))
-        reported = len(self._reported)
-        result = self._with_troubles(self.writer.publish_scenario(result, self.stem if self.is_step else ""))
-        if self.own is not None and len(self._reported) > reported:
-            self.keep(self.own)  # its verdict must say that files are missing
+        self.save_own_result(replace(own or result, run_id=result.run_id))
+        reported = len(self._reported_errors)
+        result = self._with_write_errors(self.writer.publish_scenario(result, self.stem if self.is_step else ""))
+        if self.own_result is not None and len(self._reported_errors) > reported:
+            self.save_own_result(self.own_result)  # its verdict must say that files are missing
         invalid = self.outcome.invalid if self.outcome is not None else ""
         if invalid and not again:
             text = f"{self.plan.scenario}: the results are invalid: {invalid}"
             self._emit(NoticeGiven(Level.ERROR, text, self._clock()))
         return result
 
-    def _with_troubles(self, result: ScenarioResult) -> ScenarioResult:
+    def _with_write_errors(self, result: ScenarioResult) -> ScenarioResult:
         """Return the result with an exit reason for each file that could not be written."""
-        unwritten = [ExitReason(EXIT_UNWRITTEN, text, "files not written") for text in sorted(self._reported)]
+        unwritten = [ExitReason(EXIT_UNWRITTEN, text, "files not written") for text in sorted(self._reported_errors)]
         return replace(result, troubles=tuple(dict.fromkeys((*result.troubles, *unwritten))))
 
-    def keep(self, own: ScenarioResult) -> None:
-        self.own = self._with_troubles(own)
-        self.writer.save_scenario(self.own)
+    def save_own_result(self, own: ScenarioResult) -> None:
+        self.own_result = self._with_write_errors(own)
+        self.writer.save_scenario(self.own_result)
 
 
-def _note(outcome: RunOutcome, aborted: str) -> str:
+def _result_note(outcome: RunOutcome, aborted: str) -> str:
     notes = [STOPPED_EARLY] if outcome.stopped_early else []
     if aborted:
         notes.append(aborted)

@@ -8,10 +8,10 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
 from confman_tui.clients.answers import error_of
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.diagnosis import Diagnosis, consul_lacks_leader, diagnose, etcd_leadership
 from confman_tui.clients.tls import TlsOptions, context_for
-from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState
+from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings import Settings
 from confman_tui.settings.client_variables import variables_set
@@ -51,10 +51,10 @@ async def refuse_unusable(settings: Settings, failing: Sequence[str], expected: 
             raise ClusterError(diagnosis.text)
 
 
-async def check_access(settings: Settings, client: ConfmanClient, view: ClusterView) -> None:
+async def check_access(settings: Settings, client: ClusterClient, view: ClusterView) -> None:
     """Raise ClusterError if rejected credentials hide every node's status: waiting would not help."""
     node = next((one.node for one in view.nodes if one.state is NodeState.WRONG), None)
-    if node is None or _any_status(view):
+    if node is None or _any_node_reports_status(view):
         return
     try:
         async with asyncio.timeout(LOGIN_WITHIN_S):
@@ -66,16 +66,16 @@ async def check_access(settings: Settings, client: ConfmanClient, view: ClusterV
     try:
         client.system.status(answer.status, answer.body)
     except StatusError as error:
-        raise ClusterError(f"{node} {error}{await _leadership(settings, client.system, node)}") from None
+        raise ClusterError(f"{node} {error}{await _leadership_hint(settings, client.system, node)}") from None
     raise error_of(answer, node, client.system)
 
 
 async def why_no_leader(settings: Settings, system: System, view: ClusterView) -> str:
     """Return a clause ("; …") to append to "no leader" when no node reports its status; may be empty."""
-    if _any_status(view):
+    if _any_node_reports_status(view):
         return ""
     for node in view.nodes:
-        if node.state is NodeState.WRONG and (words := await _leadership(settings, system, node.node)):
+        if node.state is NodeState.WRONG and (words := await _leadership_hint(settings, system, node.node)):
             return words
     found = await _diagnoses(settings, [node.node for node in view.nodes if node.state is not NodeState.SILENT], None)
     return f"; {found[0].text}" if found else ""
@@ -86,7 +86,7 @@ async def _cannot_check_tokens(settings: Settings, system: System, node: str) ->
     return system is SYSTEMS["consul"] and await consul_lacks_leader(node, context_for([node], TlsOptions.of(settings)))
 
 
-async def _leadership(settings: Settings, system: System, node: str) -> str:
+async def _leadership_hint(settings: Settings, system: System, node: str) -> str:
     if await _cannot_check_tokens(settings, system, node):
         return f"; {node} has no leader, and without one Consul refuses valid tokens too"
     if system is not ETCD or settings.no_metrics:
@@ -95,5 +95,5 @@ async def _leadership(settings: Settings, system: System, node: str) -> str:
     return f"; by its metrics, {node} {words}" if words else ""
 
 
-def _any_status(view: ClusterView) -> bool:
-    return any(node.state not in NO_ANSWER_STATES for node in view.nodes)
+def _any_node_reports_status(view: ClusterView) -> bool:
+    return any(node.state not in NO_RESPONSE_STATES for node in view.nodes)

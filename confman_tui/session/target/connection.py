@@ -9,8 +9,8 @@ from dataclasses import replace
 from functools import partial
 
 from confman_tui.clients.addresses import is_loopback, parse_node
-from confman_tui.clients.certificates import CLIENT, read_expiries
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.certificates import CLIENT_CERTIFICATE, read_expiries
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.key_by_key import KeyByKeyClient, WrittenKeys
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
 from confman_tui.clients.stopping import unless_stopped
@@ -24,23 +24,23 @@ from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, UsageError
 from confman_tui.faults.control import DemoControl
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
-from confman_tui.faults.lifecycle import Limits
-from confman_tui.faults.users_nodes import UsersNodes
+from confman_tui.faults.lifecycle import FaultTimeLimits
+from confman_tui.faults.users_nodes import ExternalNodes
 from confman_tui.load.engine import Engine
 from confman_tui.observer.messages import ObserverOptions
 from confman_tui.session.events import ConfigurationChanged, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
-from confman_tui.session.monitors.cpu_monitor import CpuMeter, GeneratorWatch
+from confman_tui.session.monitors.cpu_monitor import CpuMeter, GeneratorMonitor
 from confman_tui.session.monitors.incidents import IncidentTracker
-from confman_tui.session.monitors.read_check import ReadCheck, pace_of
+from confman_tui.session.monitors.read_check import ReadCheck, register_pace
 from confman_tui.session.target.connect_errors import check_access, refuse_unusable, why_no_leader
 from confman_tui.session.target.connection_limit import ConnectionLimit
 from confman_tui.session.target.dataset import Dataset
 from confman_tui.session.target.existing_data import ExistingData
-from confman_tui.session.target.identify import ClusterFound, secret_for
+from confman_tui.session.target.identify import ClusterFound, api_key_for
 from confman_tui.session.target.one_cluster import require_one_cluster
 from confman_tui.settings import Settings
-from confman_tui.settings.fault_kinds import HURTING, FaultKind
+from confman_tui.settings.fault_kinds import ALL_FAULTS, FaultKind
 from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.scenarios import Reads
 from confman_tui.settings.setting import MONITORING
@@ -51,13 +51,13 @@ from confman_tui.workloads.support import unsupported_scenarios
 MakeDemo = Callable[[Settings], DemoControl]
 """Creates the demo cluster without starting it; raises UsageError. Passed in, so that only `cli` imports the demo."""
 
-DEMO_READY_S, DEMO_LOOK_S = 6.0, 0.3
+DEMO_READY_TIMEOUT_S, DEMO_STOP_CHECK_INTERVAL_S = 6.0, 0.3
 """After the timeout, polling begins anyway and shows what is missing."""
-ASK_TIMEOUT_S = 5.0
+CONTROL_TIMEOUT_S = 5.0
 """Time limit of requests that are not part of the load; ``--request-timeout`` if that is longer."""
 DATA_TIMEOUT_S = 60.0
 """Timeout for seeding and removal, whose requests may queue. They end earlier if the leader changes."""
-MOST_PROBE_TIMEOUT_S = 10.0
+MAX_PROBE_TIMEOUT_S = 10.0
 FIRST_POLLS_S = 2.0
 """How long to wait for the first poll of each node before waiting for a leader."""
 CERTIFICATES_EVERY_S = 600.0
@@ -81,9 +81,9 @@ async def _start_demo(make: MakeDemo, settings: Settings, stop: asyncio.Event) -
     try:
         await asyncio.to_thread(demo.start)
         # Polls begin once its nodes answer, since refused connections during their start are no news.
-        ends = asyncio.get_running_loop().time() + DEMO_READY_S
+        ends = asyncio.get_running_loop().time() + DEMO_READY_TIMEOUT_S
         while not stop.is_set() and (left := ends - asyncio.get_running_loop().time()) > 0:
-            if await asyncio.to_thread(demo.wait_ready, min(left, DEMO_LOOK_S)):
+            if await asyncio.to_thread(demo.wait_ready, min(left, DEMO_STOP_CHECK_INTERVAL_S)):
                 break
     except BaseException:
         demo.stop()
@@ -91,7 +91,7 @@ async def _start_demo(make: MakeDemo, settings: Settings, stop: asyncio.Event) -
     return demo
 
 
-class Connection:
+class ClusterConnection:
     """Owns the clients, monitors, fault injector, data and demo processes of one cluster. Used on one event loop."""
 
     def __init__(
@@ -114,7 +114,7 @@ class Connection:
         self._emit = emit
         self._stop = stop
         self._clock = clock
-        self._users_nodes: UsersNodes | None = None
+        self._users_nodes: ExternalNodes | None = None
         self._certificates: asyncio.TimerHandle | asyncio.Task[None] | None = None
         self._probe_paused: asyncio.Task[None] | None = None
         self.connection_limit: ConnectionLimit | None = None
@@ -126,17 +126,17 @@ class Connection:
         # What reads ask for is only for those that are measured.
         access = replace(found.access, consistency="")
         written = WrittenKeys() if self.system.facts.is_plugin else None
-        make_client = partial(KeyByKeyClient, written) if written else partial(ConfmanClient)
-        asking = partial(make_client, self.secret, nodes=nodes, tls=context_for(nodes, options), access=access)
-        self.client = asking(timeout_s=max(ASK_TIMEOUT_S, timeout_s))
+        make_client = partial(KeyByKeyClient, written) if written else partial(ClusterClient)
+        asking = partial(make_client, self.api_key, nodes=nodes, tls=context_for(nodes, options), access=access)
+        self.client = asking(timeout_s=max(CONTROL_TIMEOUT_S, timeout_s))
         self.data_client = asking(timeout_s=max(DATA_TIMEOUT_S, timeout_s))
         watching = ObserverOptions(
             nodes,
-            self.secret,
+            self.api_key,
             WatchPace(settings.poll_s, settings.poll_alert_s, settings.probe_s, settings.poll_timeout_s),
-            probe_timeout_s=min(max(PROBE_TIMEOUT_S, settings.request_timeout_s or 0.0), MOST_PROBE_TIMEOUT_S),
+            probe_timeout_s=min(max(PROBE_TIMEOUT_S, settings.request_timeout_s or 0.0), MAX_PROBE_TIMEOUT_S),
             tls=options,
-            registers=pace_of(settings),
+            registers=register_pace(settings),
             metrics=not settings.no_metrics,
             access=found.access,
             membership=found.membership,
@@ -147,11 +147,14 @@ class Connection:
             longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
             self.monitor.facts = replace(self.monitor.facts, longest_election_timeout_s=longest_s)
         if written is not None:
-            self.monitor.book.on_writes, written.flush = written.add_all, partial(self.monitor.book.settle, wait=True)
+            self.monitor.recorder.on_writes, written.flush = (
+                written.add_all,
+                partial(self.monitor.recorder.settle, wait=True),
+            )
             self.monitor.register_listeners.append(lambda operation: written.add_all([operation]))
         for client in (self.client, self.data_client):
-            client.know_others(self.monitor.machine.names.others)
-        self.watch = GeneratorWatch(self._cpu_meter(), self.monitor.take_loop_lag, emit, clock=clock)
+            client.set_aliases(self.monitor.machine.names.aliases)
+        self.generator_monitor = GeneratorMonitor(self._cpu_meter(), self.monitor.pop_max_loop_lag_s, emit, clock=clock)
         self.incidents = IncidentTracker(self.monitor, self._fault_injector(), emit, clock)
         self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
         self.dataset = (ExistingData if settings.read_only else Dataset)(
@@ -176,20 +179,20 @@ class Connection:
         return self._settings.demo_fsync if self.demo is not None and self.system is CONFMAN else None
 
     @property
-    def secret(self) -> str:
-        return secret_for(self.system, self._settings)
+    def api_key(self) -> str:
+        return api_key_for(self.system, self._settings)
 
     def _cpu_meter(self) -> CpuMeter:
         demo, engine = self.demo, self._engine
         return CpuMeter(
             self.nodes,
             own_pids=(lambda: demo.pids) if demo is not None else None,
-            answering=self.monitor.answering,
+            answering=self.monitor.responding,
             load_thread=lambda: engine.thread_id,
         )
 
     @property
-    def _nodes_in_turn(self) -> tuple[str, ...]:
+    def _nodes_in_assignment_order(self) -> tuple[str, ...]:
         """The endpoints that get load, starting with the entry, in the order in which users are assigned."""
         serving = self.monitor.membership.serving
         first = serving.index(self.entry) if self.entry in serving else 0
@@ -198,24 +201,28 @@ class Connection:
     def _fault_injector(self) -> FaultInjector:
         monitor, clock, demo = self.monitor, self._clock, self.demo
         means = self._means = FaultMeans.of(vars(self._settings), demo=demo is not None)
-        limits = Limits(self._settings.wait_s, monitor.facts.longest_election_timeout_s)
+        limits = FaultTimeLimits(self._settings.wait_s, monitor.facts.longest_election_timeout_s)
         log = FaultLog(monitor.view, limits, links_in_process=means.demo, health=monitor.health.tracker)
         if demo is not None:
             return FaultInjector(log, demo, means, ended=lambda: demo.ended, clock=clock)
-        logs = paths.needed_folder(paths.state_dir())
-        self._users_nodes = UsersNodes(self.nodes, means, logs, monitor.machine.names.own_name, clock, log.member_name)
+        logs = paths.writable_folder_or_fallback(paths.state_dir())
+        self._users_nodes = ExternalNodes(
+            self.nodes, means, logs, monitor.machine.names.own_name, clock, log.member_name
+        )
         return FaultInjector(log, self._users_nodes, means, clock=clock)
 
     # -- what the monitor calls
 
     def on_view(self, view: ClusterView) -> None:
         self._pause_probe_while_full()
-        if self.demo is not None and (view.leader is None or len(view.answering) < len(self.nodes)):
+        if self.demo is not None and (view.leader is None or len(view.responding) < len(self.nodes)):
             for ended in self.demo.take_ended():
-                notice = NoticeGiven(Level.ERROR, ended.sentence, self._clock(), node=ended.node, word=ended.word)
+                notice = NoticeGiven(
+                    Level.ERROR, ended.explanation, self._clock(), node=ended.node, word=ended.short_reason
+                )
                 self._emit(notice)
         self._engine.set_targets(
-            view.write_endpoint, view.ready, self._nodes_in_turn, self.monitor.machine.names.others
+            view.write_endpoint, view.ready, self._nodes_in_assignment_order, self.monitor.machine.names.aliases
         )
 
     def _pause_probe_while_full(self) -> None:
@@ -245,11 +252,11 @@ class Connection:
 
     async def _begin(self) -> None:
         await self.monitor.start()
-        self.watch.start()
+        self.generator_monitor.start()
         await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_S), self._read_certificates())
         await require_one_cluster(self.monitor, writing=self._settings.command not in MONITORING)
         await self._refuse_wrong_endpoints()
-        if self.monitor.answering():
+        if self.monitor.responding():
             for text in limitations(self.monitor.membership, discover=self._settings.discover):
                 self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
         if self._settings.command in MONITORING:
@@ -260,7 +267,7 @@ class Connection:
             if not self._settings.read_only or self.system is CONFMAN:
                 await self.client.list_namespaces(leader)
             given = self._settings.max_connections
-            self.connection_limit = await ConnectionLimit.read(self.client, self.monitor.view.answering, given)
+            self.connection_limit = await ConnectionLimit.read(self.client, self.monitor.view.responding, given)
 
     async def _read_certificates(self) -> None:
         def again() -> None:
@@ -276,12 +283,12 @@ class Connection:
             if self.demo is None and not self.found.assumed:
                 odd = [one.node for one in view.nodes if one.state is NodeState.NOT_CONFMAN]
                 await refuse_unusable(self._settings, odd, self.system)
-            self.monitor.refuse_foreign()
+            self.monitor.reject_wrong_nodes()
         except ClusterError as error:
             for one in self.monitor.health.tracker.expiries:
-                if one.certificate == CLIENT and one.at <= now and not view.answering:
+                if one.certificate == CLIENT_CERTIFICATE and one.at <= now and not view.responding:
                     raise ClusterError(f"--cert: {one.text(now)}") from None
-            if self._settings.command not in MONITORING or not view.answering:
+            if self._settings.command not in MONITORING or not view.responding:
                 raise
             self._emit(NoticeGiven(Level.WARNING, str(error), now))
         await check_access(self._settings, self.client, view)
@@ -296,7 +303,7 @@ class Connection:
         while monitor.view.write_endpoint is None and not stop.is_set():
             if phase is Phase.FINDING:
                 # a node whose first answer was late, or was none, may turn out to be something else
-                monitor.refuse_foreign()
+                monitor.reject_wrong_nodes()
             waited = self._clock() - began
             if waited >= wait_s:
                 more = await why_no_leader(self._settings, self.system, monitor.view) if phase is Phase.FINDING else ""
@@ -320,11 +327,11 @@ class Connection:
         async def count(node: str) -> int:
             # The view may be some polls old, and name a leader that has just been restarted.
             if not self.monitor.view.leader_is_unlisted:
-                await self.client.check_leads(node)
+                await self.client.require_leader(node)
             return await self.dataset.count_keys(node)
 
         try:
-            return await requests.do(count)
+            return await requests.run_on_leader(count)
         except StoppedError:
             return None
 
@@ -348,7 +355,9 @@ class Connection:
 
     def _possible_faults(self) -> tuple[FaultKind, ...]:
         means, near = self._means, all(map(is_loopback, self.nodes))
-        return tuple(kind for kind in HURTING if not means.why_not(kind) and (near or kind in means.commands))
+        return tuple(
+            kind for kind in ALL_FAULTS if not means.why_unsupported(kind) and (near or kind in means.commands)
+        )
 
     def configuration(self, settings: Settings) -> ConfigurationChanged:
         tier, ours = self.dataset.tier, self.demo is not None
@@ -381,7 +390,7 @@ class Connection:
             unsupported=unsupported_scenarios(self.system),
         )
 
-    async def leave(self) -> None:
+    async def close(self) -> None:
         """Resume paused nodes, and end the polls, the connections and the demo cluster's processes."""
         self.incidents.injector.resume_all()
         if self._users_nodes is not None:
@@ -392,7 +401,7 @@ class Connection:
                 self._emit(NoticeGiven(Level.ERROR, left.sentence, self._clock(), calls_for=EXIT_UNAVAILABLE))
         if self._certificates is not None:
             self._certificates.cancel()
-        await self.watch.stop()
+        await self.generator_monitor.stop()
         await self.monitor.stop()
         self.dataset.close()
         await self.client.aclose()

@@ -12,18 +12,18 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from math import ceil
 
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.scenarios import Reads, Routing
 
-RESERVED = 30
+RESERVED_CONNECTIONS = 30
 """For polls, seeding, verification and other programs."""
 RESERVED_IN_STALL = 80
 """More are reserved during a stall, when probe writes hang."""
 STALL_S = 24.0
 """How long requests hang behind a paused leader, with Consul's default timing."""
-ASK_WITHIN_S = 2.0
+STATUS_TIMEOUT_S = 2.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +34,7 @@ class ConnectionLimit:
     setting: str
 
     @classmethod
-    async def read(cls, client: ConfmanClient, nodes: Sequence[str], given: int | None) -> ConnectionLimit | None:
+    async def read(cls, client: ClusterClient, nodes: Sequence[str], given: int | None) -> ConnectionLimit | None:
         """Return ``--max-connections``, or else the lowest limit that the nodes report; None without a limit."""
         if given is not None:
             return cls(given, "--max-connections")
@@ -43,7 +43,7 @@ class ConnectionLimit:
 
         async def ask(node: str) -> None:
             with contextlib.suppress(ClusterError, TimeoutError):
-                async with asyncio.timeout(ASK_WITHIN_S):
+                async with asyncio.timeout(STATUS_TIMEOUT_S):
                     if (limit := (await client.status(node)).connection_limit) is not None:
                         limits.append(limit)
 
@@ -55,25 +55,29 @@ class ConnectionLimit:
     def __str__(self) -> str:
         return f"{self.connections} connections from one address ({self.setting})"
 
-    def safe_users(self, request_timeout_s: float, beside: int = 0) -> int:
+    def safe_users(self, request_timeout_s: float, stream_connections: int = 0) -> int:
         """Return how many users can send to one node, even through a stall."""
-        return max(1, max(self.connections - RESERVED_IN_STALL - beside, 30) // ceil(STALL_S / request_timeout_s))
+        return max(
+            1, max(self.connections - RESERVED_IN_STALL - stream_connections, 30) // ceil(STALL_S / request_timeout_s)
+        )
 
-    def check(self, plan: RunPlan, nodes: int, *, stalls: bool, beside: int = 0) -> str:
+    def check(self, plan: RunPlan, nodes: int, *, stalls: bool, stream_connections: int = 0) -> str:
         """Raise UsageError if the run exceeds the limit; return a warning if an unplanned stall would, else "".
 
         ``nodes`` get load. ``stalls``: the run pauses or isolates a node. ``stream_connections`` are per node.
         """
         # Users of a node that fails move to the others.
         shared_by = max(1, nodes - 1) if _one_node_per_user(plan) else 1
-        safe = shared_by * self.safe_users(plan.request_timeout_s, beside)
-        most = safe if stalls else shared_by * max(1, self.connections - RESERVED - beside)
-        if beside and beside + RESERVED >= self.connections:
-            raise UsageError(f"watchers and leases need {beside} connections, too many for a node's limit of {self}")
-        if plan.users > most:
+        safe = shared_by * self.safe_users(plan.request_timeout_s, stream_connections)
+        max_users = safe if stalls else shared_by * max(1, self.connections - RESERVED_CONNECTIONS - stream_connections)
+        if stream_connections and stream_connections + RESERVED_CONNECTIONS >= self.connections:
+            raise UsageError(
+                f"watchers and leases need {stream_connections} connections, too many for a node's limit of {self}"
+            )
+        if plan.users > max_users:
             raise UsageError(
                 f"{plan.users:,} users would exceed a node's limit of {self}{' during the fault' * stalls} and lock "
-                f"out other clients on this machine: use at most {most:,}, or raise the limit"
+                f"out other clients on this machine: use at most {max_users:,}, or raise the limit"
             )
         if plan.users > safe:
             return f"if the leader stalls, more than {safe:,} users can exceed a node's limit of {self}"

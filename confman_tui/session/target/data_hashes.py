@@ -6,26 +6,26 @@ import asyncio
 from dataclasses import replace
 from typing import Final
 
-from confman_tui.clients.bounds import HEALTH_BYTES
+from confman_tui.clients.bounds import MAX_HEALTH_BYTES
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.core.errors import ClusterError
 from confman_tui.results.formatting import clock_time
-from confman_tui.session.target.connection import Connection
+from confman_tui.session.target.connection import ClusterConnection
 from confman_tui.systems.interface import Meaning
 from confman_tui.systems.signs import DataHash, signs_of
 
-MAX_UNASKED_BYTES: Final = 100 * 1024 * 1024
+MAX_AUTO_HASH_BYTES: Final = 100 * 1024 * 1024
 """A hash makes a member read its whole database, so a larger one needs ``--compare-data``."""
 
 
-async def with_data_compared(cluster: Connection, health: ClusterHealth, *, asked: bool) -> ClusterHealth:
+async def with_data_compared(cluster: ClusterConnection, health: ClusterHealth, *, requested: bool) -> ClusterHealth:
     """Return the health after the comparison, with the reason for whatever was not compared."""
     signs, tracker = signs_of(cluster.system), cluster.monitor.health.tracker
     if signs is None or signs.data_hash is None:
-        return replace(health, data_not_compared=f"data ({cluster.system.facts.title} has no hashes)" * asked)
+        return replace(health, data_not_compared=f"data ({cluster.system.facts.title} has no hashes)" * requested)
     if len(health.members) < 2 or health.contradictions:
         return health
-    if not asked and any((member.db_bytes or 0) >= MAX_UNASKED_BYTES for member in health.members):
+    if not requested and any((member.db_bytes or 0) >= MAX_AUTO_HASH_BYTES for member in health.members):
         return replace(health, data_not_compared="data hashes (the database has 100 MB or more: use --compare-data)")
     urls = {one.name: one.endpoint for one in health.members if one.endpoint and one.works and one.voter}
     revision = min((tracker.revision_of(url) or 0 for url in urls.values()), default=0)
@@ -43,7 +43,7 @@ async def with_data_compared(cluster: Connection, health: ClusterHealth, *, aske
     )
 
 
-async def show_comparison(cluster: Connection) -> None:
+async def show_comparison(cluster: ClusterConnection) -> None:
     """Compare the data whatever its size, and emit the health with the progress and the result."""
     monitor, tracker = cluster.monitor, cluster.monitor.health.tracker
     signs = signs_of(cluster.system)
@@ -57,7 +57,7 @@ async def show_comparison(cluster: Connection) -> None:
     monitor.health.refresh(monitor.view)
 
 
-async def compare_again(cluster: Connection) -> str:
+async def compare_again(cluster: ClusterConnection) -> str:
     """Return the result as a clause. An earlier difference stands unless its members are compared again, or gone."""
     tracker = cluster.monitor.health.tracker
     agreement = tracker.agreement
@@ -68,7 +68,7 @@ async def compare_again(cluster: Connection) -> str:
     if health.contradictions or len(health.members) < 2:
         why = "the members contradict each other already" if health.contradictions else "there is only one member"
         return f"no data hashes were compared: {why}"
-    missing = (await with_data_compared(cluster, health, asked=True)).data_not_compared
+    missing = (await with_data_compared(cluster, health, requested=True)).data_not_compared
     hashes = agreement.hashes
     differ = len(set(hashes.values())) > 1
     if not differ and len(set(earlier.values())) > 1 and not earlier.keys() <= hashes.keys():
@@ -77,10 +77,10 @@ async def compare_again(cluster: Connection) -> str:
     return "; ".join(filter(None, (compared, missing and f"not compared: {missing}")))
 
 
-async def _hash(cluster: Connection, data_hash: DataHash, url: str, revision: int) -> tuple[int, int] | str:
+async def _hash(cluster: ClusterConnection, data_hash: DataHash, url: str, revision: int) -> tuple[int, int] | str:
     """Return the compacted revision and the hash, or why there is none."""
     try:
-        response = await cluster.data_client.invoke(url, data_hash.request(revision), HEALTH_BYTES)
+        response = await cluster.data_client.invoke(url, data_hash.request(revision), MAX_HEALTH_BYTES)
         if response.outcome.meaning is not Meaning.DONE:
             return response.outcome.text or f"HTTP {response.status}"
         return data_hash.parse(response.body)

@@ -11,7 +11,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from confman_tui.clients.api import KeyReadOnlyError
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core import paths
@@ -23,7 +23,7 @@ from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import CLEAN
 from confman_tui.settings.tiers import (
-    BEGINNING,
+    NAMESPACE_PREFIX,
     PROBE_NAMESPACE,
     SHARED_NAMESPACES,
     TIERS,
@@ -33,7 +33,7 @@ from confman_tui.settings.tiers import (
 )
 from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.workloads.data import key_registry, removal, seeding
-from confman_tui.workloads.data.lease import STOPPED_WITHIN_S, Lease
+from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, Lease
 from confman_tui.workloads.data.removal import Survey
 from confman_tui.workloads.data.removal_check import removal_text
 from confman_tui.workloads.data.space import Space
@@ -42,7 +42,7 @@ from confman_tui.workloads.keyspace import KeySpace
 from confman_tui.workloads.probe import key_prefix
 
 PROGRESS_EVERY_S = 0.1
-SURE_S = 0.5
+ESTIMATE_AFTER_S = 0.5
 """The remaining time is not estimated earlier, since the first write takes longer than the others."""
 
 
@@ -64,7 +64,7 @@ class Progress:
         self._emitted_at = at
         elapsed = at - self._began
         rate = (done - self._first) / elapsed if elapsed > 0 else 0.0
-        left = (total - done) / rate if rate > 0 and elapsed >= SURE_S else None
+        left = (total - done) / rate if rate > 0 and elapsed >= ESTIMATE_AFTER_S else None
         self._emit(ProgressMade(self._activity, done, total, rate, left))
 
 
@@ -74,7 +74,7 @@ class Dataset:
     def __init__(
         self,
         settings: Settings,
-        client: ConfmanClient,
+        client: ClusterClient,
         monitor: Monitor,
         emit: Sink,
         stop: asyncio.Event,
@@ -121,13 +121,13 @@ class Dataset:
         return self._monitor.view.write_endpoint
 
     @property
-    def usual_bytes(self) -> int:
+    def default_value_bytes(self) -> int:
         """Size of the tier's seeded values, unless a series needs another."""
         return self.tier.value_bytes or self.settings.payload_bytes
 
     async def space(self) -> Space:
         """Request the remaining quota from the nodes."""
-        found = await Space.on(self._client, self._monitor.view.answering)
+        found = await Space.query(self._client, self._monitor.view.responding)
         if found.assumed and not self._space.assumed:
             outcome = "it is not checked" if found.left is None else "etcd's default of 2 GB is assumed"
             self._emit(NoticeGiven(Level.WARNING, f"the nodes don't tell their quota: {outcome}", self._clock()))
@@ -152,7 +152,7 @@ class Dataset:
         """The remaining quota without a request: from the last known quota and the polled database sizes."""
         health = self._monitor.health.current if self._space.limit is not None else None
         sizes = [member.db_bytes for member in health.members if member.db_bytes] if health is not None else []
-        return self._space.at(max(sizes)) if sizes else self._space
+        return self._space.with_db_size(max(sizes)) if sizes else self._space
 
     async def count_keys(self, node: str) -> int:
         if self._client.system.facts.has_namespaces:
@@ -160,7 +160,7 @@ class Dataset:
                 return await self._client.count_entries(node)
         if self._other_keys is None:
             self._other_keys = await removal.count_other_keys(self._client, node)
-        return self._other_keys + await self._client.count_entries(node, BEGINNING)
+        return self._other_keys + await self._client.count_entries(node, NAMESPACE_PREFIX)
 
     @property
     def claimed(self) -> bool:
@@ -173,7 +173,7 @@ class Dataset:
         self.dirty = True
 
     async def _acquire(self, tier: str) -> Lease:
-        folder = paths.needed_folder(paths.runtime_dir())
+        folder = paths.writable_folder_or_fallback(paths.runtime_dir())
         try:
             return await Lease.acquire(self._client, self._leader, self._monitor.nodes, tier, folder)
         except OSError as error:
@@ -241,11 +241,11 @@ class Dataset:
 
     async def seed(self, payload_bytes: int | None = None) -> None:
         """Write the tier's keys and registry; a stop leaves it unseeded. Raises UsageError if over quota."""
-        (await self.space()).check("seeding", self.tier.keys, payload_bytes or self.usual_bytes)
-        await check_value_size(self._client, self._leader(), payload_bytes or self.usual_bytes)
+        (await self.space()).check("seeding", self.tier.keys, payload_bytes or self.default_value_bytes)
+        await check_value_size(self._client, self._leader(), payload_bytes or self.default_value_bytes)
         self.dirty = True
         self._seeded_keys = ()
-        self.seeded_bytes = payload_bytes or self.usual_bytes
+        self.seeded_bytes = payload_bytes or self.default_value_bytes
         keys = await seeding.seed(
             self._client,
             self._leader,
@@ -348,7 +348,7 @@ class Dataset:
     async def remove_spent_probe_keys(self) -> None:
         # Only these, because programs on other tiers share the namespace, and the probe still writes there.
         await removal.remove_keys(
-            self._client, self._leader, PROBE_NAMESPACE, self._monitor.observer.is_spent_key, self._stop
+            self._client, self._leader, PROBE_NAMESPACE, self._monitor.observer.is_retired_probe_key, self._stop
         )
 
     async def change_tier(self, name: str) -> None:
@@ -368,7 +368,7 @@ class Dataset:
                 await self._remove(self.namespaces, self._stop)
                 await self.remove_spent_probe_keys()
                 if self._stop.is_set():
-                    await other.release(self._client, self._leader, within_s=STOPPED_WITHIN_S)
+                    await other.release(self._client, self._leader, within_s=RELEASE_TIMEOUT_AFTER_STOP_S)
                     return
                 await self.release()
             except BaseException:
@@ -408,4 +408,4 @@ class Dataset:
         lease, self._lease = self._lease, None
         with contextlib.suppress(ClusterError):
             if lease is not None:
-                lease.forget()
+                lease.release_local_lock()

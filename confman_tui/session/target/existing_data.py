@@ -15,7 +15,7 @@ from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.systems import ETCD
 from confman_tui.workloads.data.removal import Survey
 
-MOST_KEYS = 100_000
+MAX_KEYS = 100_000
 """Shared equally among the namespaces. Listing more would strain the cluster."""
 
 
@@ -50,20 +50,20 @@ class ExistingData(Dataset):
         with contextlib.suppress(StoppedError):
             for number, name in enumerate(self.namespaces):
                 progress(number, len(self.namespaces))
-                found = await unless_stopped(self._keys_of(name, MOST_KEYS // len(self.namespaces)), self._stop)
+                found = await unless_stopped(self._keys_of(name, MAX_KEYS // len(self.namespaces)), self._stop)
                 if not found:
                     raise ClusterError(f"--namespace {name}: the cluster has no keys in it")
                 keys += found
         self.seeded = not self._stop.is_set()
         self.keys = tuple(keys) if self.seeded else ()
 
-    async def _keys_of(self, name: str, most: int) -> list[tuple[str, str]]:
+    async def _keys_of(self, name: str, max_keys: int) -> list[tuple[str, str]]:
         node = self._leader() or self._monitor.live()[0]
         found: list[tuple[str, str]] = []
         async with contextlib.aclosing(self._client.each_entry(node, name, values=False)) as entries:
             async for entry in entries:
-                if len(found) >= most:
-                    text = f"--namespace {name}: only its first {most:,} keys are read"
+                if len(found) >= max_keys:
+                    text = f"--namespace {name}: only its first {max_keys:,} keys are read"
                     self._emit(NoticeGiven(Level.INFO, text, self._clock()))
                     break
                 found.append((name, entry.key))

@@ -7,9 +7,9 @@ from functools import partial
 from ssl import SSLContext
 
 from confman_tui.clients.addresses import check_resolves, default_nodes, parse_node, parse_nodes
-from confman_tui.clients.client import ConfmanClient
-from confman_tui.clients.detection import Found, find_system
-from confman_tui.clients.protocols import Served, etcd_protocols
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.detection import DetectedSystem, find_system
+from confman_tui.clients.protocols import EtcdProtocolSupport, etcd_protocols
 from confman_tui.clients.tls import TlsOptions, context_for, make_context
 from confman_tui.cluster.discovery import TIMEOUT_S, read_membership
 from confman_tui.cluster.membership import Membership
@@ -21,7 +21,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.setting import MONITORING
-from confman_tui.settings.values.numbers import size_words
+from confman_tui.settings.values.numbers import format_size
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, ETCD, SYSTEMS
 from confman_tui.systems.cas import LimitsValues
@@ -73,7 +73,7 @@ def nodes_of(settings: Settings) -> tuple[str, ...]:
     return nodes
 
 
-def secret_for(system: System, settings: Settings) -> str:
+def api_key_for(system: System, settings: Settings) -> str:
     """Return the API key, or "" if the system takes none. The default key is sent only to Confman."""
     is_for_it = system is CONFMAN or settings.api_key != BY_NAME["api-key"].default
     return settings.api_key if system.facts.takes_key and is_for_it else ""
@@ -88,8 +88,8 @@ async def _with_members(found: ClusterFound, settings: Settings) -> ClusterFound
     options = TlsOptions.of(settings)
     tls = make_context(options) if settings.discover else context_for(found.nodes, options)
     timeout_s = max(TIMEOUT_S, 4 * settings.poll_timeout_s)
-    async with ConfmanClient(
-        secret_for(system, settings), nodes=found.nodes, tls=tls, access=found.access, timeout_s=timeout_s
+    async with ClusterClient(
+        api_key_for(system, settings), nodes=found.nodes, tls=tls, access=found.access, timeout_s=timeout_s
     ) as client:
         detected = await run_setup(client, found.nodes, settings)
         membership = await read_membership(client, found.nodes, discover=settings.discover, timeout_s=timeout_s)
@@ -99,18 +99,18 @@ async def _with_members(found: ClusterFound, settings: Settings) -> ClusterFound
 
 async def _identify(
     settings: Settings, nodes: tuple[str, ...], tls: SSLContext, known: System | None, *, demo: bool
-) -> tuple[Found | None, Served]:
+) -> tuple[DetectedSystem | None, EtcdProtocolSupport]:
     """Return the system (None if no node responds) and, for etcd, the protocols that it serves."""
-    found, failure, served = None, None, Served()
+    found, failure, served = None, None, EtcdProtocolSupport()
     try:
         among = (known,) if known else SYSTEMS.values()
-        found = Found(known) if known is CONFMAN else await find_system(nodes, tls, among)
+        found = DetectedSystem(known) if known is CONFMAN else await find_system(nodes, tls, among)
     except ClusterError as error:
         failure = error
     if settings.protocol != HTTP and (found.system if found else known) in (ETCD, None):
         served = await etcd_protocols(nodes, tls)
         if served.version is not None:
-            return Found(ETCD, served.version), served
+            return DetectedSystem(ETCD, served.version), served
     if failure is not None or (found is None and not demo):
         await refuse_unusable(settings, nodes, known)
     if failure is not None:
@@ -118,7 +118,7 @@ async def _identify(
     return found, served
 
 
-def _protocol(settings: Settings, system: System, served: Served) -> str:
+def _protocol(settings: Settings, system: System, served: EtcdProtocolSupport) -> str:
     """Choose the protocol for polls, seeding, verification, and workloads without a preference."""
     if settings.protocol != GRPC:
         return GRPC if HTTP in served.lacking else HTTP
@@ -160,7 +160,7 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
     may_fit = isinstance(system, LimitsValues) or (facts.compresses and (demo or settings.payload_kind == "json"))
     if largest > facts.largest_value and not may_fit:
         raise UsageError(
-            f"--payload: {size_words(largest)} is too large; {facts.title} takes {size_words(facts.largest_value)}"
+            f"--payload: {format_size(largest)} is too large; {facts.title} takes {format_size(facts.largest_value)}"
         )
     account = Account.of(settings.user, settings.password)
     cluster = ClusterFound(

@@ -5,19 +5,19 @@ from __future__ import annotations
 from confman_tui.workloads.data.removal import Survey
 
 
-def in_use(survey: Survey) -> list[str]:
+def tiers_in_use_lines(survey: Survey) -> list[str]:
     """Return a line for each tier that another program uses, with its owner and namespaces."""
     lines = []
     for used in survey.used:
         count = len(used.namespaces)
         some = "1 namespace" if count == 1 else f"{count} namespaces"
         names = f" ({', '.join(used.namespaces)})" if used.namespaces else ""
-        word = "in use" if used.owner.here else "claimed from another machine, in use or not"
+        word = "in use" if used.owner.on_this_machine else "claimed from another machine, in use or not"
         lines.append(f"tier {used.tier}: {some} {word}, by {used.owner}{names}")
     return lines
 
 
-def nothing_to_remove(survey: Survey, tier: str | None) -> str:
+def nothing_to_remove_text(survey: Survey, tier: str | None) -> str:
     """Explain why there is nothing to remove. ``tier`` is the only one requested; None means all."""
     of = f" of tier {tier}" if tier is not None else ""
     if any(used.namespaces for used in survey.used):

@@ -24,9 +24,11 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
     if membership.reported:
         return
     within_s = AGREE_WITHIN_TIMEOUTS * monitor.facts.longest_election_timeout_s
-    if await monitor.wait_for(lambda view: not _disagreeing(view, writing), within_s):
+    if await monitor.wait_for(lambda view: not _nodes_disagreeing_on_leader(view, writing), within_s):
         return
-    named = ", ".join(f"{node.node} names {node.names_leader}" for node in _disagreeing(monitor.view, writing))
+    named = ", ".join(
+        f"{node.node} names {node.names_leader}" for node in _nodes_disagreeing_on_leader(monitor.view, writing)
+    )
     raise MixedClustersError(
         f"the endpoints have different leaders ({named}), so they belong to different clusters or are partitioned: "
         "list members of one cluster"
@@ -39,7 +41,7 @@ def refuse_contradictions(health: ClusterHealth) -> None:
         raise MixedClustersError(f"{finding.text}; writing to such a cluster is refused. {finding.advice}")
 
 
-def _disagreeing(view: ClusterView, writing: bool) -> list[NodeView]:
+def _nodes_disagreeing_on_leader(view: ClusterView, writing: bool) -> list[NodeView]:
     nodes = [node for node in view.nodes if node.ready and node.names_leader is not None]
     followers = [node.node for node in nodes if node.names_leader == view.leader]
     if not writing and view.membership.spare_votes(followers) >= 0:

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Mapping, Sequence
 
 from confman_tui.clients.api import RETRYABLE
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.plugin import PluginError, Steps
@@ -33,7 +33,7 @@ def configured_system(name: str, settings: Settings) -> System:
     return system
 
 
-async def run_setup(client: ConfmanClient, nodes: Sequence[str], settings: Settings) -> dict[str, str]:
+async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Settings) -> dict[str, str]:
     """Run `Plugin.setup` on the first node that can serve it, and return the detected options. Commands that write wait
     up to ``--wait`` for such a node; monitoring goes on without one."""
     system, writing = client.system, settings.command not in MONITORING
@@ -50,7 +50,7 @@ async def run_setup(client: ConfmanClient, nodes: Sequence[str], settings: Setti
     while True:
         for node in nodes:
             try:
-                return await client.run_steps(node, steps, _options)
+                return await client.run_steps(node, steps, _detected_options)
             except ClusterError as error:
                 if writing and (not isinstance(error, RETRYABLE) or (node == nodes[-1] and now() > deadline)):
                     raise
@@ -59,7 +59,7 @@ async def run_setup(client: ConfmanClient, nodes: Sequence[str], settings: Setti
         await asyncio.sleep(_RETRY_S)
 
 
-def _options(detected: Mapping[str, object] | PluginError | None) -> dict[str, str]:
+def _detected_options(detected: Mapping[str, object] | PluginError | None) -> dict[str, str]:
     if isinstance(detected, PluginError):
         raise UsageError(failure_text(detected))
     return {key: str(value) for key, value in (detected or {}).items()}

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from shutil import get_terminal_size
 
 from confman_tui.cluster.health.model import ClusterHealth, Health, Role
-from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState
+from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
 from confman_tui.core.errors import EXIT_UNHEALTHY, ClusterError
 from confman_tui.results.files.health_json import health_document
 from confman_tui.results.formatting import iso, wrapped
@@ -15,11 +15,11 @@ from confman_tui.results.printed_summary import CommandOutput
 from confman_tui.results.tables.health_tables import findings_table, health_headline, members_table
 from confman_tui.session.session import Session
 from confman_tui.session.target.connect_errors import ignored_variables, why_no_leader
-from confman_tui.session.target.connection import Connection
+from confman_tui.session.target.connection import ClusterConnection
 from confman_tui.session.target.data_hashes import with_data_compared
 from confman_tui.session.watch.unlisted import UnlistedMembers
 
-MIN_S = 0.3
+MIN_POLLING_S = 0.3
 """Poll for this long at least, so that the latency is that of an open connection."""
 SETTLE_S = 2.0
 """A member gets this long to respond, so that one slow health check does not count as a failure."""
@@ -45,24 +45,24 @@ async def print_status(session: Session, show: Callable[[CommandOutput], None]) 
         session.exit_reasons.add(EXIT_UNHEALTHY, health_headline(health), printed=True)
 
 
-async def _observe(session: Session, cluster: Connection) -> ClusterHealth:
+async def _observe(session: Session, cluster: ClusterConnection) -> ClusterHealth:
     monitor, settings, began = cluster.monitor, session.settings, session.clock()
 
     def complete(view: ClusterView) -> bool:
         if session.interrupted:
             return True
-        responding = [node.node for node in view.nodes if node.state not in NO_ANSWER_STATES]
+        responding = [node.node for node in view.nodes if node.state not in NO_RESPONSE_STATES]
         scraped = settings.no_metrics or all(monitor.metrics.latest(url) for url in responding)
         if not scraped or (health := monitor.health.current) is None:
             return False
         unsure = any(node.state is NodeState.SILENT for node in view.nodes)
         unsure |= any(member.role is Role.NOT_READY for member in health.members)
-        return view.at - began >= (SETTLE_S if unsure else MIN_S)
+        return view.at - began >= (SETTLE_S if unsure else MIN_POLLING_S)
 
     await monitor.wait_for(complete, 2 * SETTLE_S + 4 * settings.poll_timeout_s)
     await UnlistedMembers().check(cluster)
     health = await monitor.settled_health(lambda: session.interrupted)
-    return health if session.interrupted else await with_data_compared(cluster, health, asked=settings.compare_data)
+    return health if session.interrupted else await with_data_compared(cluster, health, requested=settings.compare_data)
 
 
 def status_text(health: ClusterHealth, width: int) -> str:

@@ -5,9 +5,9 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 
-from confman_tui.clients.bounds import HEALTH_BYTES
+from confman_tui.clients.bounds import MAX_HEALTH_BYTES
 from confman_tui.core.errors import ClusterError
-from confman_tui.session.target.connection import Connection
+from confman_tui.session.target.connection import ClusterConnection
 from confman_tui.systems.members import ReportsLiveness
 
 EVERY_S = 5.0
@@ -19,7 +19,7 @@ class UnlistedMembers:
     def __init__(self) -> None:
         self.requests = 0
 
-    async def check(self, cluster: Connection) -> None:
+    async def check(self, cluster: ClusterConnection) -> None:
         """Request their liveness once. After a failure the members remain unobserved."""
         system, monitor = cluster.system, cluster.monitor
         view = monitor.view
@@ -27,12 +27,12 @@ class UnlistedMembers:
             return
         self.requests += 1
         with suppress(ClusterError, ValueError, KeyError, TypeError, RecursionError):
-            response = await cluster.client.invoke(view.ready[0], system.liveness_request, HEALTH_BYTES)
+            response = await cluster.client.invoke(view.ready[0], system.liveness_request, MAX_HEALTH_BYTES)
             failed = system.failed_members(response.body)
             live = tuple(member.id for member in view.membership.members if member.id not in failed)
             monitor.health.tracker.take_live_peers(view.ready[0], live, view.at)
 
-    async def follow(self, cluster: Connection) -> None:
+    async def check_forever(self, cluster: ClusterConnection) -> None:
         while True:
             await self.check(cluster)
             await asyncio.sleep(EVERY_S)

@@ -30,7 +30,7 @@ def lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
         case PhaseChanged(Phase.FINDING, at, nodes):
             yield _line(at, "watching", nodes=nodes.split(", "))
         case FactObserved(fact):
-            yield _line(fact.at, str(fact.kind), **_fact(fact))
+            yield _line(fact.at, str(fact.kind), **_fact_fields(fact))
         case ElectionMeasured(election):
             yield _line(now, "election", **election_document(election))
         case NoticeGiven(level, text, at):
@@ -51,9 +51,9 @@ def last_line(session: WatchSession) -> dict[str, Any]:
         "ended",
         began=iso(watched.began or now),
         elections={str(cause): count for cause, count in watched.elections.items()},
-        without_leader_s=rounded(watched.without_leader_s(now), 3),
-        longest_without_leader_s=rounded(max(watched.longest_s, watched.since_leader_s(now)), 3),
-        requests=session.asked(),
+        without_leader_s=rounded(watched.total_leaderless_s(now), 3),
+        longest_without_leader_s=rounded(max(watched.longest_leaderless_s, watched.current_leaderless_s(now)), 3),
+        requests=session.requests_sent(),
         health=watched.health.latest and str(watched.health.latest.state),
         verdict=str(session.verdict.state),
         reasons=[reason.text for reason in session.verdict.reasons],
@@ -64,7 +64,7 @@ def _line(at: float, event: str, **more: Any) -> dict[str, Any]:
     return {"at": iso(at), "event": event, **more}
 
 
-def _fact(fact: Fact) -> dict[str, Any]:
+def _fact_fields(fact: Fact) -> dict[str, Any]:
     return {
         "node": fact.node,
         "term": fact.term,

@@ -7,14 +7,14 @@ from collections.abc import Iterator
 
 from confman_tui.cluster.health.model import CONTRADICTIONS, Problem, Severity
 from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
-from confman_tui.cluster.watched import Watched
+from confman_tui.cluster.watched import WatchSummary
 from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_OK, EXIT_THRESHOLD, EXIT_UNHEALTHY, ExitReason
 from confman_tui.results.files.output_folder import check_writable
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.thresholds.asked import for_watch
-from confman_tui.results.thresholds.evaluation import election_figure, judged
-from confman_tui.results.thresholds.words import failure_words
-from confman_tui.results.verdict import THRESHOLD_FAILED, Verdict, in_order
+from confman_tui.results.thresholds.evaluation import check_value, election_value
+from confman_tui.results.thresholds.words import threshold_failure_text
+from confman_tui.results.verdict import THRESHOLD_FAILED, Verdict, verdict_from_reasons
 from confman_tui.results.watch_words import watch_headline
 from confman_tui.session.events import ClusterChanged, ElectionMeasured, Event, FactObserved, HealthChanged, Sink
 from confman_tui.session.session import CLEAN_WITHIN_S, Session
@@ -39,9 +39,9 @@ class WatchSession(Session):
 
     def __init__(self, settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False) -> None:
         super().__init__(settings, emit, make_demo, interactive=interactive)
-        self.watched = Watched()
+        self.watched = WatchSummary()
         self._unlisted = UnlistedMembers()
-        self._following: asyncio.Task[None] | None = None
+        self._unlisted_task: asyncio.Task[None] | None = None
         self._endpoint: MetricsEndpoint | None = None
 
     def show(self, event: Event) -> None:
@@ -49,7 +49,7 @@ class WatchSession(Session):
             case ClusterChanged(news) | FactObserved(news) | ElectionMeasured(news):
                 self.watched.take(news)
             case HealthChanged(health):
-                self.watched.health.take(health)
+                self.watched.health.add(health)
         super().show(event)
 
     async def open(self, *, demo: bool = False) -> None:
@@ -59,16 +59,16 @@ class WatchSession(Session):
             return
         self.begin_activity()
         check_writable(self.settings.output_dir)
-        await self.keeping.look_around()
+        await self.saver.collect_environment()
         cluster = await self.connect(demo=demo or self.settings.demo)
         self.announce_configuration()
         if self.settings.listen is not None and self._endpoint is None:
-            self._endpoint = MetricsEndpoint(self.settings.listen, self.watched, self.asked, self.clock)
+            self._endpoint = MetricsEndpoint(self.settings.listen, self.watched, self.requests_sent, self.clock)
             self.notice(f"metrics for Prometheus at {self._endpoint.url}")
-        self.keeping.begin_watch(self.settings)
-        self._following = asyncio.create_task(self._unlisted.follow(cluster))
+        self.saver.begin_watch(self.settings)
+        self._unlisted_task = asyncio.create_task(self._unlisted.check_forever(cluster))
         self.is_open = True
-        self.rest()
+        self.report_idle()
 
     def _start_engine(self) -> None:
         """Do nothing: a watch generates no load."""
@@ -76,7 +76,7 @@ class WatchSession(Session):
     @property
     def verdict(self) -> Verdict:
         """The verdict on the cluster's health and on the thresholds about elections; those for runs don't count."""
-        return in_order((*self._broken(), *self._health_reasons()))
+        return verdict_from_reasons((*self._threshold_reasons(), *self._health_reasons()))
 
     def _health_reasons(self) -> Iterator[ExitReason]:
         """Yield failures for write-blocking alarms and contradicting members, and warnings for other health problems,
@@ -93,32 +93,32 @@ class WatchSession(Session):
             elif finding.severity in (Severity.CRITICAL, Severity.DEGRADED) and not passing:
                 yield ExitReason(EXIT_OK, text, word)
 
-    def _broken(self) -> Iterator[ExitReason]:
+    def _threshold_reasons(self) -> Iterator[ExitReason]:
         # a cluster that is gone holds no elections, and must not pass for that
-        if self.cluster.monitor.view.leader is None and (for_watch(self.settings) or not self.watched.ever_led):
-            hint = "" if self.watched.ever_led else ignored_variables(self.settings)
+        if self.cluster.monitor.view.leader is None and (for_watch(self.settings) or not self.watched.leader_ever_seen):
+            hint = "" if self.watched.leader_ever_seen else ignored_variables(self.settings)
             yield ExitReason(EXIT_NO_CLUSTER, f"no leader: {self.cluster.monitor.describe()}{hint}", "no leader")
         elections = self.cluster.incidents.elections
         for threshold in for_watch(self.settings):
-            value = election_figure(threshold, elections)
+            value = election_value(threshold, elections)
             if value is None and not elections:
                 continue  # none of them took too long
-            result = judged(threshold, value, "no election showed this step")
+            result = check_value(threshold, value, "no election showed this step")
             if result.state is not ThresholdState.HELD:
-                yield ExitReason(EXIT_THRESHOLD, failure_words(result), THRESHOLD_FAILED)
+                yield ExitReason(EXIT_THRESHOLD, threshold_failure_text(result), THRESHOLD_FAILED)
 
-    def asked(self) -> int:
+    def requests_sent(self) -> int:
         """Return the number of requests sent to all nodes so far: polls, scrapes and liveness checks."""
-        use = self.cluster.monitor.watch_use()
+        use = self.cluster.monitor.polling_load()
         return use.polls + use.scrapes + self._unlisted.requests
 
     def headline(self) -> str:
         """Summarize in one line what was seen and how many requests that took."""
-        return f"{watch_headline(self.watched, self.clock())}; {self.asked():,} requests sent; {self.verdict}"
+        return f"{watch_headline(self.watched, self.clock())}; {self.requests_sent():,} requests sent; {self.verdict}"
 
     async def close(self, *, within_s: float = CLEAN_WITHIN_S) -> None:
-        if self._following is not None:
-            self._following.cancel()
+        if self._unlisted_task is not None:
+            self._unlisted_task.cancel()
         if self._endpoint is not None:
             self._endpoint.close()
             self._endpoint = None
@@ -127,5 +127,5 @@ class WatchSession(Session):
             for reason in verdict.reasons:
                 if reason.code != EXIT_OK:
                     self.exit_reasons.add(reason.code, reason.text)
-            self.keeping.end_watch(self.watched, verdict)
+            self.saver.end_watch(self.watched, verdict)
         await super().close(within_s=within_s)

@@ -19,7 +19,7 @@ from confman_tui.settings.options.faults import FaultOptions
 from confman_tui.settings.options.general import GeneralOptions
 from confman_tui.settings.options.load import RunOptions
 from confman_tui.settings.options.results import EXPORT_FORMATS, REPORT_FORMATS, ResultOptions
-from confman_tui.settings.options.screen import ScreenOptions
+from confman_tui.settings.options.screen import TuiOptions
 from confman_tui.settings.options.watching import WatchOptions
 from confman_tui.settings.options.workers import MAX_WORKERS, WorkerOptions
 from confman_tui.settings.scenarios import Scenario
@@ -37,7 +37,7 @@ class Settings(
     CheckOptions,
     WorkerOptions,
     ResultOptions,
-    ScreenOptions,
+    TuiOptions,
     DemoOptions,
     FaultOptions,
     WatchOptions,
@@ -63,7 +63,7 @@ class Settings(
     def drill_scenario(self) -> Scenario:
         return self.scenario(self.own_scenarios[0].name if self.own_scenarios else scenarios.DRILL_LOAD)
 
-    def hide(self, text: str) -> str:
+    def redact(self, text: str) -> str:
         for secret in (self.api_key, self.password):
             text = text.replace(secret, "(hidden)") if secret else text
         return text
@@ -82,7 +82,7 @@ class Settings(
             elif isinstance(value, Mapping):
                 value = dict(value)
             elif isinstance(value, str):
-                value = self.hide(value)
+                value = self.redact(value)
             document[item.name] = value
         return document
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import MAKES_LOAD, WATCHES, setting
+from confman_tui.settings.setting import LOAD_COMMANDS, LOAD_OR_WATCH, setting
 from confman_tui.settings.values import Verify
 
 _option = partial(setting, "checks")
@@ -17,7 +17,7 @@ _option = partial(setting, "checks")
 class CheckOptions:
     thresholds: tuple[str, ...] = _option(
         "--threshold EXPR",
-        WATCHES,
+        LOAD_OR_WATCH,
         "pass/fail criterion, exit code 9 if it fails (repeatable): 'write.p(99)<50ms', 'write-10u: "
         "failures.rate<1%', 'unavailable.max<5s abort'; off: none (--help-thresholds lists the metrics)",
         values.threshold,
@@ -28,19 +28,19 @@ class CheckOptions:
     """As they were written, each once; `confman_tui.results.thresholds` parses them."""
     strict: bool = _option(
         "--strict",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "exit with 6 if the load generator, not the cluster, was the bottleneck",
     )
     verify: Verify = _option(
         "--verify all|sample:N|off",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "which acknowledged writes to read back after a run",
         values.verify,
         "all",
     )
     late_s: float = _option(
         "--late TIME",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "minimum wait after the last rejected write before the final check that none was applied",
         values.seconds(0.0, 3600.0, "0 to 1 h", zero=True),
         "0s",
@@ -48,7 +48,7 @@ class CheckOptions:
     """The longest that this check may delay the program's exit; 0: not at all."""
     check_reads: str | None = _option(
         "--check-reads [off|on|strict]",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "write and read test registers on every node during a run, and check for stale reads and linearizability "
         "(strict: exit code 10 on a violation); default: on in drills, else off",
         values.choice(("off", "on", "strict")),
@@ -56,14 +56,14 @@ class CheckOptions:
     )
     register_reads: float = _option(
         "--register-reads N",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "with --check-reads: reads per second from each node, 0.1 to 200; four times as many during incidents",
         values.per_second(0.1, 200.0, "3"),
         "3",
     )
     register_writes: float = _option(
         "--register-writes N",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "with --check-reads: writes per second, 0.1 to 200; four times as many during incidents",
         values.per_second(0.1, 200.0, "1.5"),
         "1.5",

@@ -8,7 +8,15 @@ from functools import partial
 from pathlib import Path
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import DEMO, MAKES_LOAD, NEEDS_CLUSTER, POLLS, WATCHES, WORKER, setting
+from confman_tui.settings.setting import (
+    DEMO,
+    LOAD_COMMANDS,
+    LOAD_OR_WATCH,
+    NEEDS_CLUSTER,
+    POLLING_COMMANDS,
+    WORKER,
+    setting,
+)
 from confman_tui.systems import SYSTEMS, registry
 from confman_tui.systems.interface import GRPC, HTTP
 
@@ -115,7 +123,7 @@ class ClusterOptions:
     )
     consistency: str | None = _option(
         "--consistency KIND",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "read consistency: linearizable (the default) or serializable (etcd), consistent (the default), default or "
         "stale (Consul)",
         values.choice(tuple(dict.fromkeys(kind for one in SYSTEMS.values() for kind in one.facts.consistencies))),
@@ -141,7 +149,7 @@ class ClusterOptions:
     )
     max_connections: int | None = _option(
         "--max-connections N",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "connections that a node accepts from one address; runs stay below it (default: 200 on Consul, like its "
         "http_max_conns_per_client; no limit elsewhere)",
         values.integer(100, 1_000_000),
@@ -161,26 +169,30 @@ class ClusterOptions:
     )
     request_timeout_s: float | None = _option(
         "--request-timeout TIME",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "timeout of each load request, 0.1 s to 120 s (default: "
         + ", ".join(f"{one.facts.title} {one.facts.request_timeout_s:g}s" for one in SYSTEMS.values())
         + "); seeding and cleanup wait up to a minute",
         values.seconds(0.1, 120.0, "0.1 s to 120 s"),
     )
-    poll_s: float = _option("--poll TIME", WATCHES, "health polling interval, 20 ms to 10 s", _poll, "250ms")
+    poll_s: float = _option("--poll TIME", LOAD_OR_WATCH, "health polling interval, 20 ms to 10 s", _poll, "250ms")
     poll_alert_s: float = _option(
         "--poll-alert TIME",
-        WATCHES,
+        LOAD_OR_WATCH,
         "health polling interval during incidents; never longer than --poll",
         _poll,
         "50ms",
     )
     poll_timeout_s: float = _option(
-        "--poll-timeout TIME", POLLS, "health check timeout; a slower node counts as unresponsive", _poll, "390ms"
+        "--poll-timeout TIME",
+        POLLING_COMMANDS,
+        "health check timeout; a slower node counts as unresponsive",
+        _poll,
+        "390ms",
     )
     probe_s: float | None = _option(
         "--probe auto|off|TIME",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "small writes that measure write downtime: auto (1/s when idle, none in a healthy run, 20/s during "
         "incidents), off, or one whenever no write was sent for TIME",
         values.probe(0.01, 10.0, "auto, off (or 0), or 10 ms to 10 s"),
@@ -189,6 +201,6 @@ class ClusterOptions:
     """0: no probe writes; None: automatic."""
     no_metrics: bool = _option(
         "--no-metrics",
-        POLLS,
+        POLLING_COMMANDS,
         "don't scrape the nodes' metrics (by default every 5 s, and every second during incidents)",
     )

@@ -7,7 +7,7 @@ from functools import partial
 
 from confman_tui.settings import values
 from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_SWEEP, CAPACITY, CLEAN, MAKES_LOAD, setting
+from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_SWEEP, CAPACITY, CLEAN, LOAD_COMMANDS, setting
 from confman_tui.settings.tiers import TIERS
 
 _option = partial(setting, "data")
@@ -17,7 +17,7 @@ _option = partial(setting, "data")
 class DataOptions:
     tier: str = _option(
         "--tier TIER",
-        MAKES_LOAD | {CLEAN},
+        LOAD_COMMANDS | {CLEAN},
         "data to seed: small has 100 keys, large 1,000, xlarge 10,000, and large-1mb 500 of 1 MB",
         values.choice(tuple(TIERS)),
         "small",
@@ -33,7 +33,7 @@ class DataOptions:
     """Ascending, at least one."""
     payload_bytes: int = _option(
         "--payload SIZE[,SIZE…]",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "size of a written value, 1 byte to 50 MB (1KB is 1,024 bytes); a list runs a series",
         values.ascending(values.payload, "10,1KB,100KB,1MB"),
         "1KB",
@@ -44,14 +44,14 @@ class DataOptions:
     """Bytes of a value at each step of a series, ascending, at least two; empty: no such series."""
     payload_kind: str = _option(
         "--payload-kind KIND",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "content of written values: random (base64 of random bytes), json (like configuration; compresses 3 to 5 "
         "times) or same (one value for all writes)",
         values.choice(tuple(PayloadKind)),
         PayloadKind.RANDOM.value,
     )
     fresh: bool = _option("--fresh", BENCH_ONLY, "reset the data to the seeded state before each scenario")
-    no_cleanup: bool = _option("--no-cleanup", MAKES_LOAD, "keep the benchmark's data in the cluster")
+    no_cleanup: bool = _option("--no-cleanup", LOAD_COMMANDS, "keep the benchmark's data in the cluster")
     namespaces: tuple[str, ...] = _option(
         "--namespace NAME",
         BENCH_ONLY | {CAPACITY},

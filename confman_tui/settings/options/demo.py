@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import DEMO, POLLS, setting
+from confman_tui.settings.setting import DEMO, POLLING_COMMANDS, setting
 
 _option = partial(setting, "demo cluster")
 
@@ -24,7 +24,7 @@ def timing_text(election_timeout_ms: Sequence[int] | None, heartbeat_ms: int | N
     return ", ".join(f"{name} {ms} ms" for name, ms in times.items() if ms)
 
 
-def _whole_ms(*, zero: bool) -> Callable[[str], int]:
+def _milliseconds_parser(*, zero: bool) -> Callable[[str], int]:
     seconds = values.seconds(0.001, 10.0, f"{'0, or ' * zero}1 ms to 10 s", bare="ms", zero=zero)
     return lambda text: round(seconds(text) * 1000)
 
@@ -33,22 +33,22 @@ def _whole_ms(*, zero: bool) -> Callable[[str], int]:
 class DemoOptions:
     demo: bool = _option(
         "--demo",
-        POLLS,
+        POLLING_COMMANDS,
         "start a local demo cluster and use it; with --system etcd, three nodes of real etcd",
     )
     """True for the command ``demo`` too."""
     etcd: Path | None = _option(
         "--etcd FILE",
-        POLLS | {DEMO},
+        POLLING_COMMANDS | {DEMO},
         "etcd binary for --demo --system etcd (default: the one on the PATH)",
         values.file,
     )
     demo_nodes: int = _option(
-        "--demo-nodes N", POLLS | {DEMO}, "number of demo nodes, 1 to 9", values.integer(1, 9), "3"
+        "--demo-nodes N", POLLING_COMMANDS | {DEMO}, "number of demo nodes, 1 to 9", values.integer(1, 9), "3"
     )
     demo_ports: tuple[int, ...] | None = _option(
         "--demo-ports A,B,C|auto",
-        POLLS | {DEMO},
+        POLLING_COMMANDS | {DEMO},
         "ports of the demo nodes (default: 6100, 6200, 6300 …, or free ones if any is taken); auto: free ones",
         values.ports,
         listed=True,
@@ -56,7 +56,7 @@ class DemoOptions:
     """As many as there are nodes; empty: free ports are to be chosen; None: the usual ones if they are free."""
     demo_election_timeout_ms: tuple[int, int] = _option(
         "--demo-election-timeout MS[-MS]",
-        POLLS | {DEMO},
+        POLLING_COMMANDS | {DEMO},
         "range of the random election timeout; a single value means from it to twice it. etcd always uses that range, "
         "from the first value",
         values.election_timeout,
@@ -65,29 +65,29 @@ class DemoOptions:
     """The range that the nodes really use."""
     demo_heartbeat_ms: int = _option(
         "--demo-heartbeat MS",
-        POLLS | {DEMO},
+        POLLING_COMMANDS | {DEMO},
         "time between the leader's heartbeats, at most a fifth of the election timeout (default: 100 or that fifth; "
         "on etcd a tenth of the timeout)",
-        _whole_ms(zero=False),
+        _milliseconds_parser(zero=False),
     )
     demo_rtt_ms: int = _option(
         "--demo-rtt MS",
-        POLLS | {DEMO},
+        POLLING_COMMANDS | {DEMO},
         "round-trip time to add between all demo nodes, such as 50ms; clients are not delayed",
-        _whole_ms(zero=True),
+        _milliseconds_parser(zero=True),
         "0",
     )
     demo_relay: bool = False
     """Whether the Raft traffic of the demo's etcd goes through the relay."""
     demo_data: Path | None = _option(
         "--demo-data DIR",
-        POLLS | {DEMO},
+        POLLING_COMMANDS | {DEMO},
         "directory for the demo nodes' data (default: a temporary one)",
         values.folder,
     )
     demo_fsync: bool = _option(
         "--demo-fsync",
-        POLLS | {DEMO},
+        POLLING_COMMANDS | {DEMO},
         "fsync each node's log, term and vote before acknowledging (default: not fsynced, which survives process "
         "crashes but not power loss)",
     )

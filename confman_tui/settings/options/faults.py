@@ -7,13 +7,13 @@ from functools import partial
 from typing import Any
 
 from confman_tui.settings import fault_means, fault_schedule, values
-from confman_tui.settings.fault_kinds import HURTING, ROLLING_RESTART, FaultKind
+from confman_tui.settings.fault_kinds import ALL_FAULTS, ROLLING_RESTART, FaultKind
 from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_DRILL, setting
 
 _option = partial(setting, "faults")
 
 
-def _command(fault: str, help: str) -> Any:
+def _command_option(fault: str, help: str) -> Any:
     return _option(f"--{fault}-cmd CMD", BENCH_OR_DRILL, help, fault_means.node_command, repr=False)
 
 
@@ -31,18 +31,20 @@ class FaultOptions:
         fault_means.fault_command,
         repr=False,
     )
-    kill_cmd: str | None = _command(
+    kill_cmd: str | None = _command_option(
         "kill", "command that kills a node, instead of --fault-cmd: 'docker kill etcd{number}'"
     )
-    stop_cmd: str | None = _command(
+    stop_cmd: str | None = _command_option(
         "stop", "command that stops a node gracefully and waits for its exit: 'ssh {host} sudo systemctl stop etcd'"
     )
-    restart_cmd: str | None = _command(
+    restart_cmd: str | None = _command_option(
         "restart", "command that starts a killed or stopped node: 'docker start etcd{number}'"
     )
-    pause_cmd: str | None = _command("pause", "command that pauses a node; needs --resume-cmd")
-    resume_cmd: str | None = _command("resume", "command that resumes a paused node; also run on exit")
-    isolate_cmd: str | None = _command("isolate", "command that cuts a node off from its peers; needs --heal-cmd")
+    pause_cmd: str | None = _command_option("pause", "command that pauses a node; needs --resume-cmd")
+    resume_cmd: str | None = _command_option("resume", "command that resumes a paused node; also run on exit")
+    isolate_cmd: str | None = _command_option(
+        "isolate", "command that cuts a node off from its peers; needs --heal-cmd"
+    )
     partition_cmd: str | None = _option(
         "--partition-cmd CMD",
         BENCH_OR_DRILL,
@@ -51,7 +53,9 @@ class FaultOptions:
         fault_means.partition_command,
         repr=False,
     )
-    heal_cmd: str | None = _command("heal", "command that reconnects an isolated or partitioned node; also run on exit")
+    heal_cmd: str | None = _command_option(
+        "heal", "command that reconnects an isolated or partitioned node; also run on exit"
+    )
     faults: str | None = _option(
         "--faults SCHEDULE",
         BENCH_ONLY,
@@ -80,7 +84,7 @@ class FaultOptions:
         "--isolate-cmd), partition (from a follower; demo cluster or --partition-cmd) or, on the demo cluster only, "
         "slow (by 200ms) and, not on etcd, mute (drop outgoing Raft messages), deafen (drop incoming ones) or lose "
         "(20%); rolling-restart stops and restarts each member in turn, the leader last",
-        values.choice([*(kind.value for kind in HURTING), ROLLING_RESTART]),
+        values.choice([*(kind.value for kind in ALL_FAULTS), ROLLING_RESTART]),
         FaultKind.KILL.value,
     )
     max_unavailable_s: float | None = _option(

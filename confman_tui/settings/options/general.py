@@ -8,7 +8,7 @@ from functools import partial
 from pathlib import Path
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import CLEAN, EVERY_COMMAND, MAKES_LOAD, RUNS, setting
+from confman_tui.settings.setting import CLEAN, EVERY_COMMAND, LOAD_COMMANDS, RUNS, setting
 
 _option = partial(setting, "general")
 
@@ -17,7 +17,7 @@ _option = partial(setting, "general")
 class GeneralOptions:
     yes: bool = _option(
         "--yes",
-        MAKES_LOAD | {CLEAN, RUNS},
+        LOAD_COMMANDS | {CLEAN, RUNS},
         "confirm seeding more than 2 GB per node, and running your fault commands",
         flag_only=True,
     )

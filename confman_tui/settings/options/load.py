@@ -7,7 +7,15 @@ from functools import partial
 
 from confman_tui.settings import scenarios, values
 from confman_tui.settings.scenarios import KEEPALIVE_S, Reads, Routing, Scenario
-from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_DRILL, BENCH_OR_SWEEP, CAPACITY, MAKES_LOAD, RUNS, setting
+from confman_tui.settings.setting import (
+    BENCH_ONLY,
+    BENCH_OR_DRILL,
+    BENCH_OR_SWEEP,
+    CAPACITY,
+    LOAD_COMMANDS,
+    RUNS,
+    setting,
+)
 
 _run_length = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 
@@ -85,7 +93,7 @@ class RunOptions:
     )
     writes: str | None = _option(
         "--writes WHERE",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "nodes that receive writes, with the values of --reads (default: the leader on Confman, all elsewhere; in "
         "mixed runs as --reads)",
         values.choice(tuple(Reads)),
@@ -93,7 +101,7 @@ class RunOptions:
     """None: `RunPlan.writes_to` decides."""
     routing: str | None = _option(
         "--routing MODE",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "how users choose a node: healthy (the default) avoids nodes that fail health checks; round-robin and pinned "
         "ignore the checks, as real clients do",
         values.choice(tuple(Routing)),
@@ -101,7 +109,7 @@ class RunOptions:
     """None: the workload's own, or else `Routing.HEALTHY`."""
     keepalive_s: float = _option(
         "--keepalive TIME",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "with --routing round-robin or pinned: how long a silent node stays in use",
         values.seconds(0.1, 3600.0, "100 ms to 1 h"),
         f"{KEEPALIVE_S:g}s",

@@ -14,12 +14,12 @@ from confman_tui.settings.setting import (
     CHECK,
     COMPARE,
     EXPORT,
-    MAKES_LOAD,
-    POLLS,
+    LOAD_COMMANDS,
+    LOAD_OR_WATCH,
+    POLLING_COMMANDS,
     READS_RUNS,
     REPORT,
     RUNS,
-    WATCHES,
     setting,
 )
 
@@ -33,13 +33,13 @@ _option = partial(setting, "results")
 class ResultOptions:
     output_dir: Path = _option(
         "--output-dir DIR",
-        WATCHES | READS_RUNS,
+        LOAD_OR_WATCH | READS_RUNS,
         "results directory; saved runs are in its runs/",
         values.folder,
         "results",
     )
     label: str | None = _option(
-        "--label TEXT", WATCHES | {RUNS}, "label for these runs in the run history", values.label
+        "--label TEXT", LOAD_OR_WATCH | {RUNS}, "label for these runs in the run history", values.label
     )
     since: float | None = _option(
         "--since TIME",
@@ -51,7 +51,7 @@ class ResultOptions:
     """Seconds since the epoch; None: all."""
     reports: tuple[str, ...] = _option(
         "--report FORMAT",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "headless: write a report into each run's directory (repeatable): html, markdown or junit; Markdown is also "
         "appended to $GITHUB_STEP_SUMMARY",
         values.choice(REPORT_FORMATS),
@@ -105,9 +105,9 @@ class ResultOptions:
         "print the latest results in --output-dir and exit; needs no cluster",
         flag_only=True,
     )
-    verbose: bool = _option("--verbose", MAKES_LOAD, "add method notes and details to the headless summary")
+    verbose: bool = _option("--verbose", LOAD_COMMANDS, "add method notes and details to the headless summary")
     json: bool = _option(
         "--json",
-        POLLS | {RUNS, COMPARE, CHECK},
+        POLLING_COMMANDS | {RUNS, COMPARE, CHECK},
         "print the result as JSON on stdout",
     )

@@ -13,7 +13,7 @@ _option = partial(setting, "TUI")
 
 
 @dataclass(frozen=True, kw_only=True)
-class ScreenOptions:
+class TuiOptions:
     headless: bool = _option("--headless", BENCH_ONLY | {WATCH}, "no TUI: progress on stderr, summary on stdout")
     theme: str | None = _option(
         "--theme NAME",

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from confman_tui.settings import values, worker_token
-from confman_tui.settings.setting import MAKES_LOAD, WORKER, setting
+from confman_tui.settings.setting import LOAD_COMMANDS, WORKER, setting
 
 MAX_WORKERS = 64
 
@@ -17,21 +17,21 @@ _option = partial(setting, "workers")
 class WorkerOptions:
     workers: int = _option(
         "--workers N",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         f"number of load-generating processes, 0 to {MAX_WORKERS}; 0: generate load in-process",
         values.integer(0, MAX_WORKERS),
         "0",
     )
     expect_workers: int = _option(
         "--expect-workers N",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "wait up to --wait for N remote workers (`confman-tui worker`)",
         values.integer(0, MAX_WORKERS),
         "0",
     )
     master_bind: tuple[str, int] = _option(
         "--master-bind HOST:PORT",
-        MAKES_LOAD,
+        LOAD_COMMANDS,
         "address that workers connect to; port 0 picks a free one",
         values.address(0),
         "127.0.0.1:0",
@@ -44,7 +44,7 @@ class WorkerOptions:
     )
     worker_token: str | None = _option(
         "--worker-token TOKEN",
-        MAKES_LOAD | {WORKER},
+        LOAD_COMMANDS | {WORKER},
         "shared secret of master and workers: 128 random bits or more, in hex or base64 (default: generated, and "
         "printed with the join command)",
         worker_token.parse,

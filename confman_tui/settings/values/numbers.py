@@ -7,7 +7,7 @@ from collections.abc import Callable
 from decimal import Decimal
 from itertools import pairwise
 
-from confman_tui.settings.values.typed import shown, tidy
+from confman_tui.settings.values.typed import quote_input, tidy
 
 KB = 1024
 MB = 1024 * KB
@@ -18,11 +18,11 @@ MIN_RATE, MAX_RATE = 0.5, 100_000.0
 """Requests per second of an open loop."""
 MAX_ENTRIES = 100_000
 """The most keys that a sweep seeds."""
-MOST_STEPS = 32
+MAX_SERIES_STEPS = 32
 
 # Left uncompiled: each is compiled when the first value of its kind is parsed.
-_PLAIN = r"(?ai)[+-]?(?:\d{1,18}(?:\.\d{1,9})?|\.\d{1,9})(?:e\+?\d{1,2})?"
-_GROUPED = r"(?a)[+-]?\d{1,3}(?:([_ ',.])\d{3})(?:\1\d{3})*(?:(?!\1)[.,]\d{1,9})?"
+_PLAIN_NUMBER = r"(?ai)[+-]?(?:\d{1,18}(?:\.\d{1,9})?|\.\d{1,9})(?:e\+?\d{1,2})?"
+_GROUPED_NUMBER = r"(?a)[+-]?\d{1,3}(?:([_ ',.])\d{3})(?:\1\d{3})*(?:(?!\1)[.,]\d{1,9})?"
 _WITH_UNIT = r"(?ai)([+-]?(?:[\d.,_' ]*\d)(?:e\+?\d{1,2})?) ?([a-z/ ]*)"
 _SIZE_UNITS = {
     **dict.fromkeys(("", "b", "byte", "bytes"), 1),
@@ -38,32 +38,32 @@ def number(text: str, *, whole: bool = False) -> Decimal | None:
 
     With ``whole``, the comma of ``1,024`` marks thousands. Raise ValueError if the text is ambiguous.
     """
-    if re.fullmatch(_PLAIN, text):
+    if re.fullmatch(_PLAIN_NUMBER, text):
         if whole and re.fullmatch(r"(?a)[+-]?[1-9]\d{0,2}\.\d{3}", text):
             raise ValueError(
-                f"{shown(text)} can mean {text.replace('.', '')} or {_short(text)}; write it without a point"
+                f"{quote_input(text)} can mean {text.replace('.', '')} or {_format_compact(text)}; write it without a point"
             )
         return Decimal(text)
-    if grouped := re.fullmatch(_GROUPED, text):
+    if grouped := re.fullmatch(_GROUPED_NUMBER, text):
         mark, bare = grouped[1], text.lstrip("+-")
         if mark == "," and text.count(",") == 1 and "." not in text and not whole:
             if bare.startswith("0"):
                 return Decimal(text.replace(",", "."))
-            joined, decimal = text.replace(",", ""), _short(text.replace(",", "."))
-            raise ValueError(f"{shown(text)} can mean {joined} or {decimal}; write one of these")
+            joined, decimal = text.replace(",", ""), _format_compact(text.replace(",", "."))
+            raise ValueError(f"{quote_input(text)} can mean {joined} or {decimal}; write one of these")
         return Decimal(text.replace(mark, "").replace(",", "."))
     if re.fullmatch(r"(?a)[+-]?\d{1,18},\d{1,9}", text):
         return Decimal(text.replace(",", "."))
     return None
 
 
-def with_unit(text: str) -> tuple[str, str]:
+def split_unit(text: str) -> tuple[str, str]:
     """Split a text into its number and its lower-case unit; two empty texts if it starts with no number."""
     match = re.fullmatch(_WITH_UNIT, text)
     return (match[1], match[2].strip().lower()) if match else ("", "")
 
 
-def _short(text: str) -> str:
+def _format_compact(text: str) -> str:
     return f"{float(text):g}"
 
 
@@ -73,7 +73,7 @@ def integer(low: int, high: int) -> Callable[[str], int]:
     def parse(text: str) -> int:
         value = number(tidy(text), whole=True)
         if value is None or value != value.to_integral_value():
-            raise ValueError(f"{shown(text)} must be a whole number from {low} to {high}")
+            raise ValueError(f"{quote_input(text)} must be a whole number from {low} to {high}")
         if not low <= value <= high:
             raise ValueError(f"{tidy(text)} is outside {low} to {high}")
         return int(value)
@@ -85,11 +85,11 @@ def per_second(low: float, high: float, example: str) -> Callable[[str], float]:
     """Return a parser for rates such as ``500``, ``0.5`` or ``500/s``."""
 
     def parse(text: str) -> float:
-        amount, unit = with_unit(tidy(text))
+        amount, unit = split_unit(tidy(text))
         value = number(amount) if unit in _PER_SECOND else None
         if value is None or not low <= value <= high:
             raise ValueError(
-                f"{shown(text)} must be a number of requests per second from {low:g} to {high:g}, such as {example}"
+                f"{quote_input(text)} must be a number of requests per second from {low:g} to {high:g}, such as {example}"
             )
         return float(value)
 
@@ -102,17 +102,17 @@ rate = per_second(MIN_RATE, MAX_RATE, "500")
 def payload(text: str) -> int:
     """Parse a value size such as ``512``, ``1KB`` or ``1.5MB`` into bytes; a KB has 1,024."""
     allowed = "a size from 1 byte to 50 MB (Confman's limit), such as 512, 1KB or 2MB"
-    amount, unit = with_unit(tidy(text))
+    amount, unit = split_unit(tidy(text))
     factor = _SIZE_UNITS.get(unit, 0)
     size = (number(amount, whole=factor == 1) or Decimal(0)) * factor
     if size != size.to_integral_value():
-        raise ValueError(f"{shown(text)} is not a whole number of bytes; it must be {allowed}")
+        raise ValueError(f"{quote_input(text)} is not a whole number of bytes; it must be {allowed}")
     if not 1 <= size <= MAX_PAYLOAD:
-        raise ValueError(f"{shown(text)} must be {allowed}")
+        raise ValueError(f"{quote_input(text)} must be {allowed}")
     return int(size)
 
 
-def size_words(size: float) -> str:
+def format_size(size: float) -> str:
     """Format bytes as ``512 B``, ``1 KB`` or ``1.5 MB``."""
     for name, factor in (("GB", 1024 * MB), ("MB", MB), ("KB", KB)):
         if size >= factor:
@@ -120,7 +120,7 @@ def size_words(size: float) -> str:
     return f"{size:g} B"
 
 
-def several(text: str, parse: Callable[[str], object], example: str) -> tuple[str, ...]:
+def split_list(text: str, parse: Callable[[str], object], example: str) -> tuple[str, ...]:
     """Split a list at commas or semicolons. Raise ValueError if ``parse`` could also read it as one number."""
     typed = tidy(text)
     if ";" in typed:
@@ -130,20 +130,20 @@ def several(text: str, parse: Callable[[str], object], example: str) -> tuple[st
     decimals = re.fullmatch(r"(?ai)\d+,\d+ ?[a-z]+", typed)
     ones = [re.sub(r"(?a)[, ](?=\d)", "", typed)] if thousands else []
     ones += [typed.replace(",", ".")] if decimals else []
-    ones = [one for one in ones if _takes(parse, one)]
+    ones = [one for one in ones if _can_parse(parse, one)]
     if len(ones) == 1 and any(part.startswith("0") for part in parts):
         return (ones[0],)  # 0,5MB and 1,024: there is no 0 MB, and nobody writes 24 as 024
     if ones:
         raise ValueError(
-            f"{shown(text)} can mean {', '.join(ones)}, or {' and '.join(parts)}; "
+            f"{quote_input(text)} can mean {', '.join(ones)}, or {' and '.join(parts)}; "
             f"write {' or '.join(ones)}, or '{', '.join(parts)}' for a list"
         )
     if len(parts) != typed.count(",") + 1 or any(re.match(r"(?a)0\d", part) for part in parts[1:]):
-        raise ValueError(f"{shown(text)} must have commas between its values alone, such as {example}")
+        raise ValueError(f"{quote_input(text)} must have commas between its values alone, such as {example}")
     return parts
 
 
-def _takes(parse: Callable[[str], object], text: str) -> bool:
+def _can_parse(parse: Callable[[str], object], text: str) -> bool:
     try:
         parse(text)
     except ValueError:
@@ -155,10 +155,10 @@ def ascending(parse: Callable[[str], int], example: str) -> Callable[[str], tupl
     """Return a parser for one value, or for the ascending, comma-separated steps of a series."""
 
     def parse_all(text: str) -> tuple[int, ...]:
-        found = tuple(parse(part) for part in several(text, parse, example))
-        if len(found) > MOST_STEPS or any(value >= following for value, following in pairwise(found)):
-            allowed = f"one value, or up to {MOST_STEPS} in ascending order, each once, such as {example}"
-            raise ValueError(f"{shown(text)} must be {allowed}")
+        found = tuple(parse(part) for part in split_list(text, parse, example))
+        if len(found) > MAX_SERIES_STEPS or any(value >= following for value, following in pairwise(found)):
+            allowed = f"one value, or up to {MAX_SERIES_STEPS} in ascending order, each once, such as {example}"
+            raise ValueError(f"{quote_input(text)} must be {allowed}")
         return found
 
     return parse_all
@@ -171,6 +171,6 @@ def rates(text: str) -> tuple[float, ...]:
         if not int(pair[1]) < int(pair[2]) <= 10 * int(pair[1]) and len(pair[2]) <= 3:
             return (rate(text),)
         typed = typed.replace(",", ", ")
-    elif _takes(rate, text) or not re.search(",.*,|, |;", typed):
+    elif _can_parse(rate, text) or not re.search(",.*,|, |;", typed):
         return (rate(text),)
     return ascending(integer(1, int(MAX_RATE)), "100,200,400")(typed)

@@ -7,9 +7,9 @@ import re
 from collections.abc import Callable
 from pathlib import Path
 
-from confman_tui.settings.values.numbers import integer, several
+from confman_tui.settings.values.numbers import integer, split_list
 from confman_tui.settings.values.times import seconds
-from confman_tui.settings.values.typed import named, shown, tidy
+from confman_tui.settings.values.typed import describe_character, quote_input, tidy
 from confman_tui.settings.values.words import text
 
 _INVISIBLE = r"\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff"
@@ -26,13 +26,15 @@ def folder(value: str) -> Path:
         if quoted := re.fullmatch(r"""(["'])(.*)\1""", name):
             name = quoted[2]
         if not name or "\0" in name:
-            raise ValueError(f"{shown(value)} must be the path of a folder")
+            raise ValueError(f"{quote_input(value)} must be the path of a folder")
         path = Path(name).expanduser()
         if stray := _STRAY.search(path.name if os.path.lexists(path.parent) else name):
-            raise ValueError(f"{shown(value)} must be the path of a folder without {named(stray[0])}")
+            raise ValueError(
+                f"{quote_input(value)} must be the path of a folder without {describe_character(stray[0])}"
+            )
         return path
     except RuntimeError as error:
-        raise ValueError(f"{shown(value)} names a home folder that is not known") from error
+        raise ValueError(f"{quote_input(value)} names a home folder that is not known") from error
 
 
 def file(value: str) -> Path:
@@ -57,14 +59,14 @@ def with_scheme(addresses: str, *, tls: bool) -> str:
 def server_name(value: str) -> str:
     name = tidy(value)
     if not re.fullmatch(r"(?ai)(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*|[0-9a-f]{0,4}(:[0-9a-f]{0,4}){2,7}", name):
-        raise ValueError(f"{shown(value)} must be a host name without scheme or port, such as server.dc1.consul")
+        raise ValueError(f"{quote_input(value)} must be a host name without scheme or port, such as server.dc1.consul")
     return name
 
 
 def terminal_size(value: str) -> tuple[int, int]:
     found = re.fullmatch(r"(?a)([0-9]{1,4}) ?[x×*] ?([0-9]{1,4})", tidy(value).lower())
     if found is None or not (60 <= int(found[1]) <= 250 and 20 <= int(found[2]) <= 100):
-        raise ValueError(f"{shown(value)} must be columns and rows from 60x20 to 250x100, such as 120x40")
+        raise ValueError(f"{quote_input(value)} must be columns and rows from 60x20 to 250x100, such as 120x40")
     return int(found[1]), int(found[2])
 
 
@@ -74,14 +76,14 @@ def ports(value: str) -> tuple[int, ...]:
         return ()
     port, example = integer(1, 65_535), "6100,6200,6300"
     try:
-        numbers = tuple(port(part) for part in several(value, port, example))
+        numbers = tuple(port(part) for part in split_list(value, port, example))
     except ValueError as error:
         if " can mean " in str(error):
             raise
         numbers = ()
     if not 0 < len(numbers) <= 9 or len(set(numbers)) != len(numbers):
         allowed = f"auto, or one to nine different ports from 1 to 65535, such as {example}"
-        raise ValueError(f"{shown(value)} must be {allowed}")
+        raise ValueError(f"{quote_input(value)} must be {allowed}")
     return numbers
 
 
@@ -96,7 +98,7 @@ def address(lowest_port: int) -> Callable[[str], tuple[str, int]]:
             tidy(value),
         )
         if match is None or not lowest_port <= int(match[2]) <= 65535:
-            raise ValueError(f"{shown(value)} must be {allowed}")
+            raise ValueError(f"{quote_input(value)} must be {allowed}")
         return match[1].strip("[]"), int(match[2])
 
     return parse
@@ -117,5 +119,5 @@ def election_timeout(value: str) -> tuple[int, int]:
         found = (0, 0)
     if not 0 < found[0] < found[1]:
         allowed = "a time in ms from 50 to 60000 or two, the lower one first, such as 500 or 150-300"
-        raise ValueError(f"{shown(value)} must be {allowed}")
+        raise ValueError(f"{quote_input(value)} must be {allowed}")
     return found

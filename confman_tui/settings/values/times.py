@@ -10,8 +10,8 @@ from decimal import Decimal
 from itertools import pairwise
 from typing import Literal
 
-from confman_tui.settings.values.numbers import number, with_unit
-from confman_tui.settings.values.typed import shown, tidy
+from confman_tui.settings.values.numbers import number, split_unit
+from confman_tui.settings.values.typed import quote_input, tidy
 from confman_tui.settings.values.words import FALSE, TRUE
 
 _UNITS = {
@@ -24,10 +24,10 @@ _UNITS = {
 }
 
 
-def _length(text: str, bare: str = "") -> Decimal | None:
+def _parse_duration(text: str, bare: str = "") -> Decimal | None:
     """Parse ``30s``, ``1.5 min`` or ``1m30s`` into seconds, or None. ``bare`` is the unit of a number alone."""
     found = re.findall(r"(?a)[^a-z]+(?:e\+?\d{1,2})?[a-z]*", text.lower())
-    parts = [with_unit(part.strip()) for part in found if "".join(found) == text.lower()]
+    parts = [split_unit(part.strip()) for part in found if "".join(found) == text.lower()]
     if len(parts) == 1 and not parts[0][1]:
         parts = [(parts[0][0], bare)]
     factors = [_UNITS.get(unit) for _, unit in parts]
@@ -48,15 +48,15 @@ def seconds(
     """
 
     def parse(text: str) -> float:
-        found = _length(tidy(text), bare)
+        found = _parse_duration(tidy(text), bare)
         if found is None:
             examples = "100, 100ms or 1s" if bare == "ms" else "30, 30s, 2m or 1h"
-            raise ValueError(f"{shown(text)} must be a time such as {examples}: {allowed}")
+            raise ValueError(f"{quote_input(text)} must be a time such as {examples}: {allowed}")
         value = float(found)
         if value == 0 and zero:
             return 0.0
         if not (value > 0 and low <= value <= high):
-            raise ValueError(f"{shown(text)} is out of range: {allowed}")
+            raise ValueError(f"{quote_input(text)} is out of range: {allowed}")
         return value
 
     return parse
@@ -82,7 +82,7 @@ def whole_seconds(high: float, allowed: str) -> Callable[[str], float]:
     def parse(text: str) -> float:
         value = parse_time(text)
         if value != int(value):
-            raise ValueError(f"{shown(text)} must be whole seconds: {allowed}")
+            raise ValueError(f"{quote_input(text)} must be whole seconds: {allowed}")
         return value
 
     return parse
@@ -92,9 +92,9 @@ def since(value: str) -> float:
     """Parse a time ago (``2h``, ``7d``) or an ISO date or time (local by default) into seconds since the epoch."""
     written = tidy(value)
     try:
-        if (ago := _length(written)) is not None and ago >= 0:
+        if (ago := _parse_duration(written)) is not None and ago >= 0:
             return time.time() - float(ago)
         return datetime.fromisoformat(written.upper()).timestamp()
     except (ValueError, OverflowError, OSError):
         allowed = "a time ago (90m, 2h, 7d, 4w), a day (2026-11-24) or a day and a time (2026-11-24T13:30)"
-        raise ValueError(f"{shown(value)} must be {allowed}") from None
+        raise ValueError(f"{quote_input(value)} must be {allowed}") from None

@@ -8,8 +8,8 @@ from collections.abc import Iterable
 
 THIN_BLANKS = "\u00a0\u2007\u2009\u202f"
 """No-break and thin blanks: between digits they mark thousands."""
-_LONGEST_SHOWN = 60
-_ALIKE = {
+_MAX_QUOTED_CHARS = 60
+_ASCII_LOOKALIKES = {
     **{code: chr(code - 0xFEE0) for code in range(0xFF01, 0xFF5F)},  # full-width letters, digits and signs
     **dict.fromkeys(map(ord, "\u2010\u2011\u2012\u2013\u2014\u2212\ufe58\ufe63"), "-"),
     **dict.fromkeys(map(ord, "\u201c\u201d\u201e\u201f\u00ab\u00bb\u2033"), '"'),
@@ -23,27 +23,27 @@ _ALIKE = {
 }
 
 
-def plain(text: str) -> str:
+def replace_lookalikes(text: str) -> str:
     """Replace Unicode blanks, dashes, quotes and full-width letters with ASCII, and drop invisible characters."""
-    return "".join(" " if letter.isspace() else letter for letter in text.translate(_ALIKE))
+    return "".join(" " if letter.isspace() else letter for letter in text.translate(_ASCII_LOOKALIKES))
 
 
 def tidy(text: str) -> str:
     """Replace look-alike characters, collapse blanks and strip surrounding quotes. Not for free text."""
     text = re.sub(rf"(?a)(?<=\d)[{THIN_BLANKS}](?=\d{{3}}(?!\d))", "_", text)
-    text = " ".join(plain(text).split())
+    text = " ".join(replace_lookalikes(text).split())
     quoted = re.fullmatch(r"""(["'])(.*)\1""", text)
     return quoted[2].strip() if quoted else text
 
 
-def shown(text: str) -> str:
+def quote_input(text: str) -> str:
     """Quote text for an error message, shortened and with unprintable characters escaped."""
-    if len(text) > _LONGEST_SHOWN:
-        text = text[: _LONGEST_SHOWN - 1] + "…"
+    if len(text) > _MAX_QUOTED_CHARS:
+        text = text[: _MAX_QUOTED_CHARS - 1] + "…"
     return f"'{''.join(c if c.isprintable() else c.encode('unicode_escape').decode() for c in text)}'"
 
 
-def named(character: str) -> str:
+def describe_character(character: str) -> str:
     return f"U+{ord(character):04X} {unicodedata.name(character, 'control character')}"
 
 
@@ -51,8 +51,8 @@ def closest(word: str, known: Iterable[str]) -> str | None:
     """Return the known word closest to a shortened or misspelt one, or None."""
     from difflib import get_close_matches  # imported here, since only wrong input needs it
 
-    names = {_bare(name): name for name in known}
-    word = _bare(word)
+    names = {_normalise_word(name): name for name in known}
+    word = _normalise_word(word)
     begins = [name for name in names if len(word) > 1 and name.startswith(word)]
     near = get_close_matches(word, names, 1, 0.85)
     holds = [name for name in names if len(word) > 2 and f"-{word}" in name]
@@ -62,5 +62,5 @@ def closest(word: str, known: Iterable[str]) -> str | None:
     return None
 
 
-def _bare(word: str) -> str:
+def _normalise_word(word: str) -> str:
     return word.strip().lstrip("-").casefold().replace("_", "-")

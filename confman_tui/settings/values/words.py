@@ -8,13 +8,13 @@ from dataclasses import dataclass
 from typing import Literal
 
 from confman_tui.settings.values.numbers import integer
-from confman_tui.settings.values.typed import closest, named, shown, tidy
+from confman_tui.settings.values.typed import closest, describe_character, quote_input, tidy
 
 TRUE = ("1", "true", "yes", "on")
 FALSE = ("0", "false", "no", "off")
 OFF = "off"
-_LONGEST_THRESHOLD = 200
-_LONGEST_LABEL = 100
+_MAX_THRESHOLD_CHARS = 200
+_MAX_LABEL_CHARS = 100
 
 
 def boolean(text: str) -> bool:
@@ -23,7 +23,7 @@ def boolean(text: str) -> bool:
         return True
     if word in FALSE:
         return False
-    raise ValueError(f"{shown(text)} must be one of {', '.join(TRUE + FALSE)}")
+    raise ValueError(f"{quote_input(text)} must be one of {', '.join(TRUE + FALSE)}")
 
 
 def choice(known: Sequence[str]) -> Callable[[str], str]:
@@ -36,7 +36,7 @@ def choice(known: Sequence[str]) -> Callable[[str], str]:
         if word not in words:
             close = closest(word, known) if word else None
             hint = f"did you mean {close}? C" if close else "c"
-            raise ValueError(f"{shown(text)} is not known; {hint}hoose from {', '.join(known)}")
+            raise ValueError(f"{quote_input(text)} is not known; {hint}hoose from {', '.join(known)}")
         return words[word]
 
     return parse
@@ -48,14 +48,16 @@ def text(value: str) -> str:
     if not plain:
         raise ValueError("is empty")
     if unprintable := next((character for character in plain if not character.isprintable()), ""):
-        raise ValueError(f"{shown(value)} holds a character that can't be printed: {named(unprintable)}")
+        raise ValueError(
+            f"{quote_input(value)} holds a character that can't be printed: {describe_character(unprintable)}"
+        )
     return plain
 
 
 def label(value: str) -> str:
     found = text(value)
-    if len(found) > _LONGEST_LABEL:
-        raise ValueError(f"{shown(value)} is longer than {_LONGEST_LABEL} characters")
+    if len(found) > _MAX_LABEL_CHARS:
+        raise ValueError(f"{quote_input(value)} is longer than {_MAX_LABEL_CHARS} characters")
     return found
 
 
@@ -64,7 +66,7 @@ def namespace(text: str) -> str:
     name = tidy(text)
     if not re.fullmatch(r"(?a)/|/?\w[\w./:@=+-]{0,252}", name):
         raise ValueError(
-            f"{shown(text)} is not a valid namespace name: up to 253 letters, digits and the signs . / - _ : @ = +"
+            f"{quote_input(text)} is not a valid namespace name: up to 253 letters, digits and the signs . / - _ : @ = +"
         )
     return name.removesuffix("/")
 
@@ -74,8 +76,8 @@ def threshold(text: str) -> str:
     found = tidy(text)
     if not found:
         raise ValueError("a threshold is empty; one looks like write.p(99)<50ms")
-    if len(found) > _LONGEST_THRESHOLD or not found.isprintable() or "\n" in text.strip():
-        raise ValueError(f"{shown(text)} is not a threshold; one looks like write.p(99)<50ms")
+    if len(found) > _MAX_THRESHOLD_CHARS or not found.isprintable() or "\n" in text.strip():
+        raise ValueError(f"{quote_input(text)} is not a threshold; one looks like write.p(99)<50ms")
     return found
 
 
@@ -122,7 +124,7 @@ def verify(value: str) -> Verify:
             return Verify("sample", integer(1, 999_999_999)(count))
     except ValueError:
         pass
-    raise ValueError(f"{shown(value)} must be all, off or sample:N with N from 1, such as sample:1000")
+    raise ValueError(f"{quote_input(value)} must be all, off or sample:N with N from 1, such as sample:1000")
 
 
 _KEY_NAMES = (
@@ -138,5 +140,5 @@ def key_list(value: str) -> str:
     for key in keys:
         single = len(key) == 1 and key.isascii() and key.isprintable()
         if not (single or key in _KEY_NAMES or re.fullmatch(r"f([1-9]|1[0-9]|2[0-4])", key)):
-            raise ValueError(f"{shown(value)} must be {allowed}")
+            raise ValueError(f"{quote_input(value)} must be {allowed}")
     return ",".join(keys)

@@ -50,11 +50,11 @@ class ConsulStreams:
 
     def grant(self, run: int, serial: int, ttl_s: int) -> Call[GrantedLease]:
         """Create a session without health checks, so that it does not end when its agent merely fails."""
-        body = {"Name": _name(run), "TTL": f"{ttl_s}s", "Checks": [], "NodeChecks": []}
+        body = {"Name": _session_name(run), "TTL": f"{ttl_s}s", "Checks": [], "NodeChecks": []}
         created = yield Request("PUT", "/v1/session/create", json.dumps(body).encode())
         session = str(UUID(created.json()["ID"]))
-        node = (yield _info(session)).json()[0]["Node"]
-        index = yield from _registered(node)
+        node = (yield _session_info_request(session)).json()[0]["Node"]
+        index = yield from _node_create_index(node)
         return GrantedLease(session, ttl_s, (node, index) if index else None)
 
     def renew(self, lease: GrantedLease) -> Call[int]:
@@ -67,16 +67,16 @@ class ConsulStreams:
 
     def check(self, lease: GrantedLease, key: str) -> Call[LeaseState]:
         """Look up a session. When autopilot removes a dead server, the sessions of its node go with it."""
-        if (yield _info(lease.id)).json():
+        if (yield _session_info_request(lease.id)).json():
             return LeaseState.ALIVE
         if lease.owner is None:
             return LeaseState.GONE_UNEXPLAINED
         node, index = lease.owner
-        return LeaseState.GONE if (yield from _registered(node)) == index else LeaseState.NODE_REMOVED
+        return LeaseState.GONE if (yield from _node_create_index(node)) == index else LeaseState.NODE_REMOVED
 
     def granted(self, run: int, serials: int) -> Call[list[str]]:
         sessions = (yield Request("GET", "/v1/session/list?consistent")).json() or ()
-        return [str(UUID(session["ID"])) for session in sessions if session["Name"] == _name(run)]
+        return [str(UUID(session["ID"])) for session in sessions if session["Name"] == _session_name(run)]
 
     def revoke(self, lease_id: str) -> Call[None]:
         response = yield Request("PUT", f"/v1/session/destroy/{lease_id}", b"")
@@ -84,15 +84,15 @@ class ConsulStreams:
             response.json()
 
 
-def _name(run: int) -> str:
+def _session_name(run: int) -> str:
     return f"confman-tui-{run:016x}"
 
 
-def _info(session: str) -> Request:
+def _session_info_request(session: str) -> Request:
     return Request("GET", f"/v1/session/info/{session}?consistent")
 
 
-def _registered(node: str) -> Call[int]:
+def _node_create_index(node: str) -> Call[int]:
     """Return the index at which a node entered the catalog; 0 if it is missing or hidden by ACLs."""
     found = (yield Request("GET", f"/v1/catalog/node/{quote(node, safe='')}?consistent")).json()
     return whole(found["Node"]["CreateIndex"]) if found else 0

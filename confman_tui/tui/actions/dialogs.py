@@ -62,17 +62,17 @@ class DialogActions(BaseApp):
         if row is None:
             return
         if row.started is None:
-            self.say(f"{scenario} has not run yet; {row.scenario.key} starts it.")
+            self.toast(f"{scenario} has not run yet; {row.scenario.key} starts it.")
             return
         self.push_screen(DetailsDialog(row, self.state.names, self.renderer))
 
     def action_help(self) -> None:
-        self.push_screen(HelpDialog(self.shown_key, self.TABLE))
+        self.push_screen(HelpDialog(self.shown_key, self.KEY_TABLE))
 
     def action_manual(self) -> None:
         """Replace the help by the manual, unless laying out its pages would take CPU time from the load."""
-        if self.state.loads_here and not self.state.replayed:
-            self.say("Not during a run: it would slow the load. Use confman-tui docs in another terminal.", "warning")
+        if self.state.loads_in_process and not self.state.replayed:
+            self.toast("Not during a run: it would slow the load. Use confman-tui docs in another terminal.", "warning")
             return
         from confman_tui.tui.screens.manual import ManualScreen  # slow to import
 

@@ -8,7 +8,7 @@ from functools import partial
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
-from confman_tui.settings.fault_kinds import ROLLING_RESTART, USUAL
+from confman_tui.settings.fault_kinds import COMMON_FAULTS, ROLLING_RESTART
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import fault_kinds, followers
 from confman_tui.tui.node_names import name_of
@@ -22,31 +22,31 @@ class FaultActions(BaseApp):
     """Faults and the drill. Each is previewed first, and confirmed by the user where that is required."""
 
     def action_kill(self) -> None:
-        self._fault_leader(FaultKind.KILL)
+        self._inject_on_leader(FaultKind.KILL)
 
     def action_isolate(self) -> None:
-        self._fault_leader(FaultKind.ISOLATE)
+        self._inject_on_leader(FaultKind.ISOLATE)
 
     def action_pause(self) -> None:
-        paused = self.state.touched(frozenset({FaultKind.PAUSE}))
+        paused = self.state.nodes_with_fault(frozenset({FaultKind.PAUSE}))
         if paused:
-            self._fault(FaultKind.RESUME, paused[0])
+            self._inject_fault(FaultKind.RESUME, paused[0])
         else:
-            self._fault_leader(FaultKind.PAUSE)
+            self._inject_on_leader(FaultKind.PAUSE)
 
     def action_fault(self) -> None:
         offers = [(node, kind) for node in followers(self.state) for kind in fault_kinds(self.state, node)]
 
         def on_chosen(offer: tuple[str, FaultKind] | None) -> None:
             if offer is not None:
-                self._fault(offer[1], offer[0])
+                self._inject_fault(offer[1], offer[0])
 
         self.push_screen(FaultDialog(tuple(offers), dict(self.state.names)), on_chosen)
 
     def action_partition(self) -> None:
         assert self.state.view is not None
-        dialog = PartitionDialog(self.state.view.answering, self.state.view.leader, self.state.names)
-        self.push_screen(dialog, lambda link: self._fault(FaultKind.PARTITION, *link) if link else None)
+        dialog = PartitionDialog(self.state.view.responding, self.state.view.leader, self.state.names)
+        self.push_screen(dialog, lambda link: self._inject_fault(FaultKind.PARTITION, *link) if link else None)
 
     def action_revive(self) -> None:
         self.session.revive()
@@ -54,7 +54,9 @@ class FaultActions(BaseApp):
     def action_drill(self) -> None:
         assert self.state.config is not None
         # the usual faults, and the one given with --fault
-        kinds: list[str] = [kind for kind in self.state.config.faults if kind in USUAL or kind == self.drill_plan[0]]
+        kinds: list[str] = [
+            kind for kind in self.state.config.faults if kind in COMMON_FAULTS or kind == self.drill_plan[0]
+        ]
         if FaultKind.STOP in kinds:
             kinds.append(ROLLING_RESTART)
 
@@ -77,24 +79,24 @@ class FaultActions(BaseApp):
         if kind == ROLLING_RESTART:
             what = "Under write load: stop and restart every member, one at a time, the leader last"
         preview = partial(self.session.preview_drill, kind, rounds)
-        self._ask_about(preview, begin, "Start the drill?", what, "start the drill")
+        self._preview_and_confirm(preview, begin, "Start the drill?", what, "start the drill")
 
-    def _fault_leader(self, kind: FaultKind) -> None:
+    def _inject_on_leader(self, kind: FaultKind) -> None:
         assert self.state.view is not None
         assert self.state.view.leader is not None
-        self._fault(kind, self.state.view.leader)
+        self._inject_fault(kind, self.state.view.leader)
 
-    def _fault(self, kind: FaultKind, *nodes: str) -> None:
+    def _inject_fault(self, kind: FaultKind, *nodes: str) -> None:
         what = f"{kind.value} {' from '.join(name_of(node, self.state.names) for node in nodes)}"
 
         def cause() -> None:
             self.session.cause_fault(kind, *nodes)
 
         preview = partial(self.session.preview_fault, kind, *nodes)
-        self._ask_about(preview, cause, f"{what}?", "The fault, and its undo for later:", f"{kind.value} it")
+        self._preview_and_confirm(preview, cause, f"{what}?", "The fault, and its undo for later:", f"{kind.value} it")
 
-    def _ask_about(
-        self, plan: Callable[[], FaultPlan], do: Callable[[], None], title: str, what: str, yes: str
+    def _preview_and_confirm(
+        self, plan: Callable[[], FaultPlan], inject: Callable[[], None], title: str, what: str, yes: str
     ) -> None:
         """Preview the fault on a thread (finding a process is slow), confirm it if required, and call ``inject``."""
 
@@ -102,12 +104,12 @@ class FaultActions(BaseApp):
             try:
                 preview = await on_thread(plan, "fault preview")
             except FaultRefusedError as refusal:
-                self.say(str(refusal), "warning")
+                self.toast(str(refusal), "warning")
                 return
             if preview.needs_confirmation:
                 dialog = ConfirmDialog(title, (what, *preview.commands), preview.warning, yes)
-                self.push_screen(dialog, lambda sure: do() if sure else None)
+                self.push_screen(dialog, lambda sure: inject() if sure else None)
             else:
-                do()
+                inject()
 
         self.run_worker(work(), group="fault", exclusive=True, exit_on_error=False)

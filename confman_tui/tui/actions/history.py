@@ -7,7 +7,7 @@ from confman_tui.results.store.run_folder import EVENTS
 from confman_tui.results.store.run_store import RunStore, StoredRun
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.kept_runs import replaying
-from confman_tui.tui.keys.availability import why_no_reading
+from confman_tui.tui.keys.availability import why_history_unavailable
 
 
 class HistoryActions(BaseApp):
@@ -17,26 +17,26 @@ class HistoryActions(BaseApp):
         if self.screen is not self.dashboard:
             return
         # imported here, so that the program's start does not wait for it
-        from confman_tui.tui.kept_runs.history_screen import HistoryScreen, Host
+        from confman_tui.tui.kept_runs.history_screen import HistoryCallbacks, HistoryScreen
 
         self.clear_notifications()  # notes would cover its first rows
-        host = Host(self.say, lambda: why_no_reading(self.state), self._replay)
+        host = HistoryCallbacks(self.toast, lambda: why_history_unavailable(self.state), self._replay)
         self.push_screen(HistoryScreen(RunStore(self.options.output_dir), self.renderer, host))
 
     def _replay(self, run: StoredRun) -> None:
-        reason = why_no_reading(self.state)
+        reason = why_history_unavailable(self.state)
         if reason is not None:
-            self.say(reason, "warning")
+            self.toast(reason, "warning")
             return
         try:
             run.path(EVENTS)
         except ResultsError as error:
-            self.say(f"No replay: {error}", "warning")
+            self.toast(f"No replay: {error}", "warning")
             return
 
         async def work() -> None:
             trouble = await replaying.replay(self, replaying.command(run.id, self.options.output_dir))
             if trouble:
-                self.say(trouble, "error")
+                self.toast(trouble, "error")
 
         self.run_worker(work(), group="replay", exclusive=True, exit_on_error=False)

@@ -9,7 +9,7 @@ from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.settings.volume import Volume
 from confman_tui.tui import numbers, updates
 from confman_tui.tui.base_app import BaseApp
-from confman_tui.tui.keys.table import RUN
+from confman_tui.tui.keys.table import RUN_PREFIX
 from confman_tui.tui.screens.asks import SweepDialog
 from confman_tui.tui.screens.capacity import CapacityChoice, CapacityDialog
 from confman_tui.tui.screens.choice import ChoiceDialog
@@ -26,7 +26,7 @@ class RunActions(BaseApp):
 
     def action_run(self, *names: str) -> None:
         if self.state.phase is Phase.IDLE:
-            updates.asked(self.state, names)
+            updates.queue_scenarios(self.state, names)
         self.session.run_scenarios(names)
         self.window.go_live()
         self.draw()
@@ -81,34 +81,34 @@ class RunActions(BaseApp):
                 self.session.sweep(sizes)
                 self.window.go_live()
 
-        self.push_screen(SweepDialog(self.sweep_sizes, self._seeded_words()), on_chosen)
+        self.push_screen(SweepDialog(self.sweep_sizes, self._seeded_keys_text()), on_chosen)
 
-    def _seeded_words(self) -> str:
+    def _seeded_keys_text(self) -> str:
         config = self.state.config
         if config is None:
             return ""
         keys = numbers.count(config.namespaces * config.keys_per_namespace)
         return f" The tier seeds {keys}; {self.shown_key('put_back')} removes what runs have written since."
 
-    def ask_to_seed(self, volume: Volume) -> None:
+    def confirm_seeding(self, volume: Volume) -> None:
         """Ask the user to confirm seeding this much data and, if confirmed, restart the run that needs it."""
         facts = (f"This writes {volume}.", "Each node keeps all of it in memory and on its disk.")
 
         def on_answer(agreed: bool | None) -> None:
             if agreed:
-                self.session.seed_after_all(volume)
+                self.session.confirm_seeding(volume)
 
         self.push_screen(ConfirmDialog("seed this much data?", facts, "", "seed it"), on_answer)
 
     def action_put_back(self) -> None:
         """Reset the data to the seeded state."""
-        self.session.put_back()
+        self.session.reset_data()
 
     def action_choose_run(self) -> None:
         """Let the user choose a scenario from a list; a click on the key bar's "run" entry calls this."""
-        runs = [action for action in self.TABLE.actions if action.id.startswith(RUN)]
-        runs = [run for run in runs if run.id.removeprefix(RUN) not in self.state.unsupported]
-        choices = [(f"{self.shown_key(run.id)}  {run.help}", run.id.removeprefix(RUN)) for run in runs]
+        runs = [action for action in self.KEY_TABLE.actions if action.id.startswith(RUN_PREFIX)]
+        runs = [run for run in runs if run.id.removeprefix(RUN_PREFIX) not in self.state.unsupported]
+        choices = [(f"{self.shown_key(run.id)}  {run.help}", run.id.removeprefix(RUN_PREFIX)) for run in runs]
         self.push_screen(ChoiceDialog("run", "", tuple(choices)), self._run_chosen)
 
     def action_leftovers(self) -> None:

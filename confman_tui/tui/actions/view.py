@@ -12,7 +12,7 @@ SCROLL = 0.25
 """Share of the time window that one scroll step covers."""
 
 
-def picture_with_blanks(svg: str) -> str:
+def preserve_svg_spaces(svg: str) -> str:
     """Return the SVG, marked so that viewers such as librsvg keep leading spaces."""
     return svg.replace("<svg ", '<svg xml:space="preserve" ', 1)
 
@@ -22,13 +22,13 @@ class ViewActions(BaseApp):
 
     def action_hold(self) -> None:
         """Freeze or unfreeze the view."""
-        if self.held is None:
+        if self.frozen_frame is None:
             now = self.frame()
-            self.held = replace(now, state=now.state.copy())
-            self.window.hold(now.now)
+            self.frozen_frame = replace(now, state=now.state.copy())
+            self.window.freeze(now.now)
         else:
-            self.held = None
-            self.window.release()
+            self.frozen_frame = None
+            self.window.unfreeze()
         self.draw(Panes.ALL)
 
     def action_graphs(self) -> None:
@@ -39,16 +39,16 @@ class ViewActions(BaseApp):
         self.dashboard.toggle_percentiles()
 
     def action_zoom_in(self) -> None:
-        self._zoomed(self.window.zoom_in(), "15 s is the shortest time shown.")
+        self._after_zoom(self.window.zoom_in(), "15 s is the shortest time shown.")
 
     def action_zoom_out(self) -> None:
-        self._zoomed(self.window.zoom_out(), "10 min is the longest time shown.")
+        self._after_zoom(self.window.zoom_out(), "10 min is the longest time shown.")
 
-    def _zoomed(self, changed: bool, limit: str) -> None:
+    def _after_zoom(self, changed: bool, limit: str) -> None:
         if changed:
             self.draw(Panes.CHARTS)
         else:
-            self.say(limit)
+            self.toast(limit)
 
     def action_earlier(self) -> None:
         """Scroll back in time, or jump to the event that is selected in the log."""
@@ -63,10 +63,10 @@ class ViewActions(BaseApp):
 
     def _scroll(self, share: float) -> None:
         now = self.options.clock()
-        before = self.window.axis(now).view
+        before = self.window.axis(now).view_key
         self.window.scroll(share, now, now if self.history.first is None else self.history.first)
-        if share < 0 and self.window.axis(now).view == before:
-            self.say("Nothing earlier is known.")
+        if share < 0 and self.window.axis(now).view_key == before:
+            self.toast("Nothing earlier is known.")
         self.draw(Panes.ALL)
 
     def action_present(self) -> None:
@@ -77,18 +77,18 @@ class ViewActions(BaseApp):
 
     def action_filter(self) -> None:
         """Narrow the event log to the next topic; where there is no room for the log, open it as a dialog."""
-        if not self.circumstances().log_shown:
+        if not self.key_context().log_shown:
             self.clear_notifications()  # notes would cover the log, which holds the same texts
             self.push_screen(EventsDialog(self.state, self.options.clock, self.shown_key("filter")))
             return
         pane = self.dashboard.log_pane
         pane.next_topic()
-        pane.show(self.held or self.frame())
+        pane.show(self.frozen_frame or self.frame())
 
     def action_copy(self) -> None:
         chosen = self.dashboard.log_pane.chosen
         if chosen is None:
-            self.say("No line is selected.", "warning")
+            self.toast("No line is selected.", "warning")
             return
         self.copy(chosen.plain, chosen.plain)
 
@@ -98,8 +98,8 @@ class ViewActions(BaseApp):
         target = self.options.output_dir / f"screen-{stamp}.svg"
         try:
             target.parent.mkdir(parents=True, exist_ok=True)
-            target.write_text(picture_with_blanks(self.export_screenshot(title="confman-tui")), encoding="utf-8")
+            target.write_text(preserve_svg_spaces(self.export_screenshot(title="confman-tui")), encoding="utf-8")
         except OSError as error:
-            self.say(f"The screenshot could not be written to {target}: {error.strerror or error}", "error")
+            self.toast(f"The screenshot could not be written to {target}: {error.strerror or error}", "error")
             return
-        self.say(f"Screenshot saved: {target}")
+        self.toast(f"Screenshot saved: {target}")

@@ -41,7 +41,7 @@ class TimeAxis:
         return self.end - self.start
 
     @property
-    def view(self) -> tuple[float, float | None]:
+    def view_key(self) -> tuple[float, float | None]:
         """Identifies the user's zoom and scroll position; does not change as time passes."""
         return self.span, self.origin if self.live else self.end
 
@@ -50,7 +50,7 @@ class TimeAxis:
         return math.floor((at - self.start) * width / self.span)
 
 
-def run_axis(start: float, end: float, now: float, *, live: bool = False) -> TimeAxis:
+def whole_run_axis(start: float, end: float, now: float, *, live: bool = False) -> TimeAxis:
     margin = (end - start) * MARGIN
     return TimeAxis(start - margin, end + margin, now, live, start)
 
@@ -74,7 +74,7 @@ class CurrentRun:
         length = SPANS[0] * GROWTH ** math.ceil(math.log(max(elapsed / SPANS[0], 1.0), GROWTH))
         if planned and elapsed <= planned + OVERTIME_S:
             length = planned if planned <= WHOLE_UP_TO_S else min(length, planned)
-        return run_axis(self.start, self.start + length, now, live=True)
+        return whole_run_axis(self.start, self.start + length, now, live=True)
 
 
 class TimeWindow:
@@ -85,22 +85,22 @@ class TimeWindow:
             raise ValueError(f"span {span:g} s; allowed: {', '.join(f'{allowed:g}' for allowed in SPANS)}")
         self._span = span
         self._end: float | None = None
-        self._held_at: float | None = None
+        self._frozen_at: float | None = None
         self._fitted: tuple[str, float, float] | None = None
-        self._fit_is_over = False
+        self._unfit_on_unfreeze = False
         self.current_run: CurrentRun | None = None
         """The run that the axis follows, unless the user has zoomed or scrolled."""
-        self._held_run: CurrentRun | None = None
+        self._frozen_run: CurrentRun | None = None
         self._followed_s = span
         """The length of the followed run's axis when it was last drawn; zooming starts from here."""
         self.zoomed = False
         """Whether the user has chosen a length instead of following the run."""
 
     @property
-    def _followed(self) -> CurrentRun | None:
+    def _followed_run(self) -> CurrentRun | None:
         if self.zoomed or self._end is not None or self._fitted is not None:
             return None
-        return self._held_run if self.held else self.current_run
+        return self._frozen_run if self.held else self.current_run
 
     @property
     def span(self) -> float:
@@ -109,39 +109,39 @@ class TimeWindow:
     @property
     def held(self) -> bool:
         """Whether the view is frozen while collection goes on."""
-        return self._held_at is not None
+        return self._frozen_at is not None
 
     @property
     def live(self) -> bool:
-        return self._end is None and self._held_at is None and self._fitted is None
+        return self._end is None and self._frozen_at is None and self._fitted is None
 
     @property
     def title(self) -> str:
-        if (run := self._followed) is not None:
-            return f"{run.name}, started {clock_words(run.start)}{' (held)' if self.held else ''}"
+        if (run := self._followed_run) is not None:
+            return f"{run.name}, started {format_clock(run.start)}{' (held)' if self.held else ''}"
         if self.live:
-            return f"last {span_words(self._span)}{' (esc fits the run)' if self.current_run else ''}"
+            return f"last {format_span(self._span)}{' (esc fits the run)' if self.current_run else ''}"
         if self._fitted is not None:
             name, start, stop = self._fitted
-            return f"{name}, {clock_words(start)} to {clock_words(stop)}{' (held)' if self.held else ''}"
-        end = self._end if self._end is not None else self._held_at
+            return f"{name}, {format_clock(start)} to {format_clock(stop)}{' (held)' if self.held else ''}"
+        end = self._end if self._end is not None else self._frozen_at
         assert end is not None
         how = "held" if self.held and self._end is None else "scrolled back, esc returns"
-        return f"{span_words(self._span)} until {clock_words(end)} ({how})"
+        return f"{format_span(self._span)} until {format_clock(end)} ({how})"
 
     def axis(self, now: float) -> TimeAxis:
-        if self._held_at is not None:
-            now = min(now, self._held_at)
+        if self._frozen_at is not None:
+            now = min(now, self._frozen_at)
         if self._fitted is not None:
-            return run_axis(self._fitted[1], self._fitted[2], now)
-        if (run := self._followed) is not None:
+            return whole_run_axis(self._fitted[1], self._fitted[2], now)
+        if (run := self._followed_run) is not None:
             axis = run.axis(now)
             self._followed_s = axis.span / (1 + 2 * MARGIN)
             return replace(axis, live=False) if self.held else axis
         step = _STEPS[self._span]
         right = math.floor(now / step) * step + step
         if self._end is None:
-            return TimeAxis(right - self._span, right, now, live=self._held_at is None)
+            return TimeAxis(right - self._span, right, now, live=self._frozen_at is None)
         return TimeAxis(self._end - self._span, self._end, now, live=False)
 
     def zoom_in(self) -> bool:
@@ -153,7 +153,7 @@ class TimeWindow:
         return self._zoom(+1)
 
     def _zoom(self, direction: int) -> bool:
-        shown = self._span if self._followed is None else self._followed_s
+        shown = self._span if self._followed_run is None else self._followed_s
         if self._fitted is not None:
             shown = self._fitted[2] - self._fitted[1]
         wanted = [span for span in SPANS[::direction] if (span / shown) ** direction > 1 + MARGIN]
@@ -177,11 +177,11 @@ class TimeWindow:
                 return
             _, start, stop = self._fitted
             self._unfit(next((span for span in SPANS if span >= stop - start), SPANS[-1]))
-        elif self._followed is not None and fraction < 0:
+        elif self._followed_run is not None and fraction < 0:
             self._span = next((span for span in SPANS if span * (1 + MARGIN) >= self._followed_s), SPANS[-1])
-        limit = now if self._held_at is None else min(now, self._held_at)
+        limit = now if self._frozen_at is None else min(now, self._frozen_at)
         step = _STEPS[self._span]
-        end = (limit if self._followed is not None else self.axis(now).end) + fraction * self._span
+        end = (limit if self._followed_run is not None else self.axis(now).end) + fraction * self._span
         end = math.floor(end / step + 0.5) * step
         if earliest is not None:
             end = max(end, math.floor((earliest + self._span) / step) * step)
@@ -199,14 +199,14 @@ class TimeWindow:
 
     def go_live(self) -> None:
         """Follow the clock, or the current run, again. A frozen view stays frozen."""
-        if self._held_at is None:
+        if self._frozen_at is None:
             self._fitted = None
         else:
-            self._fit_is_over = True
+            self._unfit_on_unfreeze = True
         self._end, self.zoomed = None, False
 
     @property
-    def run(self) -> tuple[str, float, float] | None:
+    def fitted_run(self) -> tuple[str, float, float] | None:
         """(name, start, end) of the finished run that is shown whole, if any."""
         return self._fitted
 
@@ -216,25 +216,25 @@ class TimeWindow:
 
     def fit(self, name: str, start: float, end: float) -> None:
         """Show this run whole, unless the user has scrolled or frozen the view."""
-        if self._held_at is None and self._end is None and end > start:
-            self._fitted, self._fit_is_over = (name, start, end), False
+        if self._frozen_at is None and self._end is None and end > start:
+            self._fitted, self._unfit_on_unfreeze = (name, start, end), False
 
-    def hold(self, now: float) -> None:
-        if self._held_at is None:
-            self._held_at, self._held_run = now, self.current_run
+    def freeze(self, now: float) -> None:
+        if self._frozen_at is None:
+            self._frozen_at, self._frozen_run = now, self.current_run
 
-    def release(self) -> None:
-        self._held_at = None
+    def unfreeze(self) -> None:
+        self._frozen_at = None
         self._end = None
-        if self._fit_is_over:
-            self._fitted, self._fit_is_over = None, False
+        if self._unfit_on_unfreeze:
+            self._fitted, self._unfit_on_unfreeze = None, False
 
 
-def span_words(seconds: float) -> str:
+def format_span(seconds: float) -> str:
     return f"{seconds:.0f} s" if seconds < 120 else f"{seconds / 60:.0f} min"
 
 
-def clock_words(at: float, tenths: bool = False) -> str:
+def format_clock(at: float, tenths: bool = False) -> str:
     """Return the local time of day: ``12:04:11``, or with tenths ``12:04:11.2``."""
     text = time.strftime("%H:%M:%S", time.localtime(at))
     return f"{text}.{int(at % 1 * 10)}" if tenths else text

@@ -9,12 +9,12 @@ from typing import Any
 
 import plotext
 
-from confman_tui.tui.charts.spec import BAND_LABEL, Band, GraphSpec, Layer, Mark, Rows, band_cells, label_start
+from confman_tui.tui.charts.spec import BAND_LABEL, Band, GraphSpec, Layer, MarkSpec, Rows, band_cells, label_start
 
 _SGR = re.compile(r"\x1b\[([0-9;]*)m")
-_FILLED = "▒"
+_BAND_GLYPH = "▒"
 """Differs from the block that fills an area, so that the two can be told apart without colour."""
-_BASE = 16
+_FIRST_STYLE_COLOR = 16
 """plotext carries style numbers as entries of the 256-colour palette, starting here; lower ones are theme colours."""
 
 
@@ -27,34 +27,34 @@ def draw(spec: GraphSpec) -> Rows:
     figure.clear.settings()
     figure.plot_size(spec.width, spec.height)
     figure.canvas("default")
-    _frame(figure, spec, styles)
+    _draw_axes(figure, spec, styles)
     low, high = _y_limits(spec)
-    columns, rows = _canvas(spec)
+    columns, rows = _canvas_size(spec)
     bands = [(band.start, band.end) for band in spec.bands]
-    for stretches, role, glyph in ((bands, "band", _FILLED), (spec.left_out, "dim", "·")):
+    for stretches, role, glyph in ((bands, "band", _BAND_GLYPH), (spec.left_out, "dim", "·")):
         marker = plotext.marker(glyph, _pixel(styles[role]))
         for start, end in stretches:
-            _band(figure, spec, band_cells(start, end, spec.x_end, columns), marker, (low, high), columns)
+            _draw_band(figure, spec, band_cells(start, end, spec.x_end, columns), marker, (low, high), columns)
     # A mark is drawn over filled areas, which would hide it, but under lines and points, which it must not hide.
-    _layers(figure, spec, styles, columns, areas=True)
+    _draw_layers(figure, spec, styles, columns, areas=True)
     for mark in spec.marks:
         if mark.line:
-            _mark_line(figure, spec, mark.x, styles[mark.role], (low, high), columns)
-    _layers(figure, spec, styles, columns, areas=False)
+            _draw_mark_line(figure, spec, mark.x, styles[mark.role], (low, high), columns)
+    _draw_layers(figure, spec, styles, columns, areas=False)
     for band in spec.bands:
         if band.label:
-            _band_label(figure, spec, band, styles[BAND_LABEL], (low, high), columns)
+            _draw_band_label(figure, spec, band, styles[BAND_LABEL], (low, high), columns)
     for mark in spec.marks:
         if mark.label:
-            _mark_label(figure, spec, mark, styles[mark.role], (low, high), columns, rows)
+            _draw_mark_label(figure, spec, mark, styles[mark.role], (low, high), columns, rows)
     return to_rows(figure.build().string(), spec.width)
 
 
 def _pixel(style: int) -> Any:
-    return plotext.pixel(foreground=_BASE + style)
+    return plotext.pixel(foreground=_FIRST_STYLE_COLOR + style)
 
 
-def _y(spec: GraphSpec, value: float) -> float:
+def _y_position(spec: GraphSpec, value: float) -> float:
     """Return a value's position on the y axis: for plotext, a logarithmic axis is linear in the logarithm."""
     if not spec.log:
         return value
@@ -62,17 +62,17 @@ def _y(spec: GraphSpec, value: float) -> float:
 
 
 def _y_limits(spec: GraphSpec) -> tuple[float, float]:
-    return _y(spec, spec.y_low), _y(spec, spec.y_high)
+    return _y_position(spec, spec.y_low), _y_position(spec, spec.y_high)
 
 
-def _canvas(spec: GraphSpec) -> tuple[int, int]:
+def _canvas_size(spec: GraphSpec) -> tuple[int, int]:
     """Return the columns and rows inside the axes."""
     left = max((len(text) for _, text in spec.y_ticks), default=0)
     right = max((len(text) for _, text, _ in spec.right), default=0)
     return max(spec.width - left - 1 - right, 1), max(spec.height - 1 - bool(spec.x_ticks), 1)
 
 
-def _frame(figure: Any, spec: GraphSpec, styles: dict[str, int]) -> None:
+def _draw_axes(figure: Any, spec: GraphSpec, styles: dict[str, int]) -> None:
     axis, text = _pixel(0), _pixel(1)
     figure.axes(True, pixel=axis)
     figure.axes(False, axis=0, side=1)
@@ -86,10 +86,10 @@ def _frame(figure: Any, spec: GraphSpec, styles: dict[str, int]) -> None:
         upward = figure.ruler(1, side)
         upward.lim(low, high).alignment(lim="edge")
         labels = [plotext.colorize(label).fill(_pixel(styles[role])) for _, label, role in ticks]
-        upward.ticks([_y(spec, y) for y, _, _ in ticks], labels).pixel(text)
+        upward.ticks([_y_position(spec, y) for y, _, _ in ticks], labels).pixel(text)
 
 
-def _band(
+def _draw_band(
     figure: Any,
     spec: GraphSpec,
     cells: tuple[int, int],
@@ -103,10 +103,12 @@ def _band(
     per_cell = spec.x_end / columns
     inner = (high - low) * 1e-6
     xs = [(cell + 0.5) * per_cell for cell in range(first, after) for _ in (0, 1)]
-    _columns(figure, xs, [low + inner, high - inner] * (after - first), marker)
+    _draw_bars(figure, xs, [low + inner, high - inner] * (after - first), marker)
 
 
-def _band_label(figure: Any, spec: GraphSpec, band: Band, style: int, ends: tuple[float, float], columns: int) -> None:
+def _draw_band_label(
+    figure: Any, spec: GraphSpec, band: Band, style: int, ends: tuple[float, float], columns: int
+) -> None:
     first, after = band_cells(band.start, band.end, spec.x_end, columns)
     if after - first < len(band.label) + 2:
         return
@@ -115,31 +117,31 @@ def _band_label(figure: Any, spec: GraphSpec, band: Band, style: int, ends: tupl
     figure.draw(figure.text((start + 0.5) * spec.x_end / columns, sum(ends) / 2, text, alignment="left"))
 
 
-def _columns(figure: Any, xs: list[float], ys: list[float], marker: Any) -> None:
+def _draw_bars(figure: Any, xs: list[float], ys: list[float], marker: Any) -> None:
     signal = figure.signal(xs, ys, marker=marker)
     for index in range(1, len(xs), 2):
         signal.line(index)
     figure.draw(signal.density("full", "line"))
 
 
-def _layers(figure: Any, spec: GraphSpec, styles: dict[str, int], columns: int, areas: bool) -> None:
+def _draw_layers(figure: Any, spec: GraphSpec, styles: dict[str, int], columns: int, areas: bool) -> None:
     for layer in spec.layers:
         if (layer.kind == "area") is areas:
-            _layer(figure, spec, layer, styles[layer.role], columns)
+            _draw_layer(figure, spec, layer, styles[layer.role], columns)
 
 
-def _layer(figure: Any, spec: GraphSpec, layer: Layer, style: int, columns: int) -> None:
+def _draw_layer(figure: Any, spec: GraphSpec, layer: Layer, style: int, columns: int) -> None:
     kind, runs = layer.kind, layer.runs
     if kind == "area":
         dots = columns * 2
         runs = [resample(xs, ys, spec.x_end / dots, dots) for xs, ys in runs]
     xs = [x for run in runs for x in run[0]]
-    ys = [_y(spec, y) for run in runs for y in run[1]]
+    ys = [_y_position(spec, y) for run in runs for y in run[1]]
     if not xs:
         return
     marker = plotext.marker(layer.glyph or ("hd" if kind == "area" or layer.heavy else "braille"), _pixel(style))
     if kind == "columns":
-        _columns(figure, xs, ys, marker)
+        _draw_bars(figure, xs, ys, marker)
         return
     signal = figure.signal(xs, ys, marker=marker)
     if kind != "points":
@@ -172,19 +174,21 @@ def resample(xs: list[float], ys: list[float], step: float, count: int) -> tuple
     return (out_x, out_y) if out_x else (xs[:1], ys[:1])
 
 
-def _cell(spec: GraphSpec, x: float, columns: int) -> int:
+def _column_of(spec: GraphSpec, x: float, columns: int) -> int:
     return min(max(math.floor(x * columns / spec.x_end + 1e-6), 0), columns - 1)
 
 
-def _mark_line(figure: Any, spec: GraphSpec, x: float, style: int, ends: tuple[float, float], columns: int) -> None:
+def _draw_mark_line(
+    figure: Any, spec: GraphSpec, x: float, style: int, ends: tuple[float, float], columns: int
+) -> None:
     # As a signal, since plotext draws its own lines below all signals.
-    at = (_cell(spec, x, columns) + 0.5) * spec.x_end / columns
+    at = (_column_of(spec, x, columns) + 0.5) * spec.x_end / columns
     inner = (ends[1] - ends[0]) * 1e-6
-    _columns(figure, [at, at], [ends[0] + inner, ends[1] - inner], plotext.line("v", _pixel(style)))
+    _draw_bars(figure, [at, at], [ends[0] + inner, ends[1] - inner], plotext.line("v", _pixel(style)))
 
 
-def _mark_label(
-    figure: Any, spec: GraphSpec, mark: Mark, style: int, ends: tuple[float, float], columns: int, rows: int
+def _draw_mark_label(
+    figure: Any, spec: GraphSpec, mark: MarkSpec, style: int, ends: tuple[float, float], columns: int, rows: int
 ) -> None:
     start, label = label_start(mark, spec.x_end, columns), mark.label
     top = ends[1] - (ends[1] - ends[0]) / rows / 2
@@ -204,7 +208,7 @@ def to_rows(ansi: str, width: int) -> Rows:
             if index % 2:
                 codes = part.split(";")
                 if codes[:2] == ["38", "5"] and len(codes) == 3:
-                    style = max(int(codes[2]) - _BASE, 0)
+                    style = max(int(codes[2]) - _FIRST_STYLE_COLOR, 0)
                 continue
             if not part:
                 continue

@@ -7,14 +7,14 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from itertools import pairwise
 
-from confman_tui.results.graphs.model import Axis, Graph, Line, Unit
+from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line
 from confman_tui.results.graphs.over_time import failure_lines, latency_lines, points_of
 from confman_tui.results.seconds_bucket import SecondsBucket
-from confman_tui.tui.charts.axis import TimeAxis, clock_words
-from confman_tui.tui.charts.marks import keep_apart, mark_outages, term_mark
+from confman_tui.tui.charts.axis import TimeAxis, format_clock
+from confman_tui.tui.charts.marks import mark_outages, resolve_label_overlaps, term_mark
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, CAUSE_ROLES, term_role
-from confman_tui.tui.charts.sizing import LEFT, LegendItem, columns_of, legend_of, spec_of
-from confman_tui.tui.charts.spec import GraphSpec, Layer, Mark, label_start
+from confman_tui.tui.charts.sizing import Y_AXIS_WIDTH, LegendItem, columns_of, legend_of, spec_of
+from confman_tui.tui.charts.spec import GraphSpec, Layer, MarkSpec, label_start
 from confman_tui.tui.charts.ticks import (
     LinearScale,
     LogScale,
@@ -23,14 +23,14 @@ from confman_tui.tui.charts.ticks import (
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.moments import WARMUP
 
-MOST_POINTS = 120
+MAX_POINTS = 120
 """Per series: more would cost time without showing more."""
 _BUCKETS = (1.0, 2.0, 3.0, 5.0, 10.0, 30.0)
 
 
 def bucket_seconds(span: float) -> float:
     for seconds in _BUCKETS:
-        if span / seconds <= MOST_POINTS:
+        if span / seconds <= MAX_POINTS:
             return seconds
     return _BUCKETS[-1]
 
@@ -49,7 +49,7 @@ def time_ticks(axis: TimeAxis, columns: int) -> list[tuple[float, str]]:
     step = time_step(axis.span, columns, room=12)
     first = math.ceil(axis.start / step) * step
     moments = [first + step * i for i in range(math.floor((axis.end - first) / step) + 1)]
-    return [(at - axis.start, clock_words(at)) for at in moments]
+    return [(at - axis.start, format_clock(at)) for at in moments]
 
 
 def _elapsed(seconds: int) -> str:
@@ -69,24 +69,24 @@ class TimePlot:
     def __init__(self) -> None:
         self.legend: tuple[LegendItem, ...] = ()
         """The legend of the last spec, which is displayed outside the graph."""
-        self.seconds = 1.0
+        self.seconds_per_point = 1.0
         self.names: Mapping[str, str] = {}
         self._view: object = None
-        self._ends = LogScale()
+        self._log_scale = LogScale()
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
         """Return the graph to draw, or None if this period has no data."""
         raise NotImplementedError
 
-    def forget(self) -> None:
+    def reset_scale(self) -> None:
         self._view = None
 
-    def _seen_anew(self, axis: TimeAxis) -> bool:
+    def _view_changed(self, axis: TimeAxis) -> bool:
         """Return whether the user has zoomed or scrolled since the last call."""
-        anew, self._view = axis.view != self._view, axis.view
+        anew, self._view = axis.view_key != self._view, axis.view_key
         return anew
 
-    def _in_milliseconds(
+    def _log_ms_spec(
         self, lines: Sequence[Line], axis: TimeAxis, history: History, width: int, height: int
     ) -> GraphSpec | None:
         """Return a graph of these lines on a logarithmic millisecond axis, or None if they are empty."""
@@ -94,12 +94,12 @@ class TimePlot:
         if not values:
             self.legend = ()
             return None
-        if self._seen_anew(axis):
-            self._ends.forget()
-        y = Axis(*self._ends.fit(min(values), max(values), axis.now), log=True, unit=Unit.MILLISECONDS)
-        return self._frame([line for line in lines if line.points], y, axis, history, (width, height))
+        if self._view_changed(axis):
+            self._log_scale.reset()
+        y = Axis(*self._log_scale.fit(min(values), max(values), axis.now), log=True, unit=AxisUnit.MILLISECONDS)
+        return self._annotated_spec([line for line in lines if line.points], y, axis, history, (width, height))
 
-    def _frame(
+    def _annotated_spec(
         self, lines: Sequence[Line], y: Axis, axis: TimeAxis, history: History, size: tuple[int, int]
     ) -> GraphSpec:
         graph = Graph("", "", Axis(0.0, axis.span), y, tuple(lines))
@@ -117,7 +117,7 @@ class TimePlot:
         mark_outages(spec, axis, history, columns)
         if spec.bands:
             self.legend += (("▒", "downtime", "band"),)
-        keep_apart(spec.marks, columns, axis.span)
+        resolve_label_overlaps(spec.marks, columns, axis.span)
         self._name_scenarios(spec, axis, history, columns)
         return spec
 
@@ -129,15 +129,15 @@ class TimePlot:
         for span in spans:
             x = max(span.start - axis.start, 0.0)
             following = next((other for other in taken if other > x + 1e-6), axis.span)
-            name = Mark(round(x, 3), span.name, "dim", line=False)
+            name = MarkSpec(round(x, 3), span.name, "dim", line=False)
             first = label_start(name, axis.span, columns)
             free = all(first > start + length or first + len(span.name) < start for start, length in starts)
             if free and (following - x) * columns / axis.span >= len(span.name) + 1:
                 spec.marks.append(name)
 
     def _buckets(self, axis: TimeAxis, history: History) -> list[SecondsBucket]:
-        self.seconds = bucket_seconds(axis.span)
-        return history.samples(axis.start, axis.end, self.seconds)
+        self.seconds_per_point = bucket_seconds(axis.span)
+        return history.samples(axis.start, axis.end, self.seconds_per_point)
 
 
 class ThroughputPlot(TimePlot):
@@ -155,26 +155,26 @@ class ThroughputPlot(TimePlot):
         rows = max(height - 2, 1)
         highest = max(max(bucket.ok_max, bucket.failed_max) for bucket in buckets)
         ticks = min(max(rows // 2, 2), 6)
-        if self._seen_anew(axis):
-            self._scale.forget()
-        y = Axis(0.0, self._scale.fit(highest, ticks, axis.now), unit=Unit.PER_SECOND)
+        if self._view_changed(axis):
+            self._scale.reset()
+        y = Axis(0.0, self._scale.fit(highest, ticks, axis.now), unit=AxisUnit.PER_SECOND)
         lines = []
         for word, role, warmup in (("ok", "ok", False), ("warm-up", "dim", True)):
             some = [bucket for bucket in buckets if (bucket.scenario == WARMUP) is warmup]
             if some or not warmup:
                 lines.append(Line(role, word, points_of(some, axis.start, lambda one: one.ok_rate, edges=True), "area"))
-        if self.seconds > 1:
+        if self.seconds_per_point > 1:
             best = points_of(buckets, axis.start, lambda bucket: float(bucket.ok_max))
-            lines.append(Line("peak", f"best of {self.seconds:.0f} s", best, "dots"))
-        spec = self._frame(lines, y, axis, history, (width, height))
-        self.legend += tuple(self._failures(spec, axis, buckets, width, rows))
+            lines.append(Line("peak", f"best of {self.seconds_per_point:.0f} s", best, "dots"))
+        spec = self._annotated_spec(lines, y, axis, history, (width, height))
+        self.legend += tuple(self._add_failure_columns(spec, axis, buckets, width, rows))
         return spec
 
-    def _failures(
+    def _add_failure_columns(
         self, spec: GraphSpec, axis: TimeAxis, buckets: list[SecondsBucket], width: int, rows: int
     ) -> list[LegendItem]:
         """Stack failures by cause in columns, each cause at least one cell high; return their legend items."""
-        columns = max(width - LEFT, 1)
+        columns = max(width - Y_AXIS_WIDTH, 1)
         per_cell, per_row = axis.span / columns, spec.y_high / rows
         lines = failure_lines([one for one in buckets if one.failed], axis.start, SecondsBucket.worst_failures)
         filled: Counter[float] = Counter()
@@ -195,9 +195,9 @@ class ThroughputPlot(TimePlot):
 class LatencyPlot(TimePlot):
     """Latency of successful requests in milliseconds on a logarithmic axis; each point the worst of its seconds."""
 
-    all_lines = False
+    all_percentiles = False
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
         lines = latency_lines(self._buckets(axis, history), axis.start)
-        lines = [line for line in lines if self.all_lines or line.name in ("p50", "p99")]
-        return self._in_milliseconds(lines, axis, history, width, height)
+        lines = [line for line in lines if self.all_percentiles or line.name in ("p50", "p99")]
+        return self._log_ms_spec(lines, axis, history, width, height)

@@ -34,7 +34,7 @@ class Grid:
         return self.start + (cell + 0.5) * self.cell_s
 
 
-def stretches(cells: list[int]) -> list[tuple[int, int]]:
+def adjacent_ranges(cells: list[int]) -> list[tuple[int, int]]:
     """Return (first, one past the last) of each run of adjacent cells."""
     runs: list[tuple[int, int]] = []
     for cell in cells:

@@ -12,7 +12,7 @@ from confman_tui.tui.charts.spec import GraphSpec
 from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
 
-_MOST_NODES = 5
+_MAX_NODES = 5
 """Nobody could follow more lines."""
 
 
@@ -24,12 +24,12 @@ class HealthPlot(TimePlot):
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
         leader = history.account.roles.leader.last
         lines = []
-        for place, node in enumerate(history.nodes[:_MOST_NODES]):
+        for place, node in enumerate(history.nodes[:_MAX_NODES]):
             points: list[Point | None] = []
-            for at, seconds in history.health_seconds(node, axis.start, axis.end):
+            for at, seconds in history.slowest_polls(node, axis.start, axis.end):
                 x = at + 0.5 - axis.start
                 points += [None] if points and points[-1] and x - points[-1][0] > 1.6 else []
                 points.append((x, seconds * 1000))
             role, sign = member_role(place), "★ " * (node == leader)
             lines.append(Line(role, sign + name_of(node, self.names), points))
-        return self._in_milliseconds(lines, axis, history, width, height)
+        return self._log_ms_spec(lines, axis, history, width, height)

@@ -14,7 +14,7 @@ from confman_tui.tui.charts.spec import GraphSpec
 from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
 
-_LEAST_MS = 5.0
+_MIN_MS = 5.0
 """The metrics' smallest histogram bucket; faster durations are drawn at this height."""
 
 
@@ -27,21 +27,21 @@ class HeartbeatPlot(TimePlot):
             node: sorted(history.metrics.spans(node, axis.start, axis.end), key=lambda span: span.since)
             for node in history.nodes
         }
-        beats = [point for spans in found.values() for point in _levels(spans, "heartbeats", axis)]
+        beats = [point for spans in found.values() for point in _peak_segments(spans, "heartbeats", axis)]
         p99 = " p99" if any(span.flushes.p99_ms or span.heartbeats.p99_ms for span in chain(*found.values())) else ""
         flushes = [
-            Line(member_role(place), f"fsync{p99} {name_of(node, self.names)}", _levels(spans, "flushes", axis))
+            Line(member_role(place), f"fsync{p99} {name_of(node, self.names)}", _peak_segments(spans, "flushes", axis))
             for place, (node, spans) in enumerate(found.items())
         ]
         # the heartbeats last, so that no flush hides them
-        return self._in_milliseconds([*flushes, Line("good", f"heartbeat{p99}", beats)], axis, history, width, height)
+        return self._log_ms_spec([*flushes, Line("good", f"heartbeat{p99}", beats)], axis, history, width, height)
 
 
-def _levels(spans: Iterable[NodeActivity], field: str, axis: TimeAxis) -> list[Point | None]:
+def _peak_segments(spans: Iterable[NodeActivity], field: str, axis: TimeAxis) -> list[Point | None]:
     """Return a horizontal segment at the peak of ``field`` for each span that has such durations."""
     points: list[Point | None] = []
     for span in spans:
         if (found := getattr(span, field)).count:
-            height = max(found.peak_ms, _LEAST_MS)
+            height = max(found.peak_ms, _MIN_MS)
             points += [(span.since - axis.start, height), (span.until - axis.start, height), None]
     return points

@@ -12,19 +12,19 @@ from confman_tui.cluster.watch_mode import PROBE_IDLE_S
 from confman_tui.results.formatting import short_seconds
 from confman_tui.results.model import Outage
 from confman_tui.tui.charts.axis import TimeAxis
-from confman_tui.tui.charts.grid import Grid, stretches
-from confman_tui.tui.charts.palette import FAULT_GLYPH, LANE_GLYPHS, MENDED_GLYPH, term_role
+from confman_tui.tui.charts.grid import Grid, adjacent_ranges
+from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, term_role
 from confman_tui.tui.charts.reads_lane import STALE_GLYPH, reads_lane
 from confman_tui.tui.charts.strips import Row, row_of
 from confman_tui.tui.charts.ticks import LinearScale
 from confman_tui.tui.history.history import History
 
 _BLOCKS = " ▁▂▃▄▅▆▇█"
-_MENDING = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTART})
+_UNDO_KINDS = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTART})
 UNPROBED_GLYPH = "·"
 UNPROBED_TEXT = "\u00a0no\u00a0writes\u00a0sent\u00a0"
 
-Number = Callable[[str], int]
+StyleNumber = Callable[[str], int]
 """Returns the style number of a colour role."""
 
 
@@ -36,7 +36,7 @@ class Lanes:
     writes: bool = True
     _view: object = None
 
-    def forget(self) -> None:
+    def reset_scale(self) -> None:
         self._view = None
 
     def rows(
@@ -45,7 +45,7 @@ class Lanes:
         history: History,
         names: Mapping[str, str],
         width: int,
-        number: Number,
+        number: StyleNumber,
         cursor: int | None = None,
         *,
         reads: bool = True,
@@ -56,31 +56,31 @@ class Lanes:
         lines = [(fit_label(names.get(node, node), labels), *_node_lane(grid, history, node)) for node in history.nodes]
         if self.writes:
             lines.append((fit_label("writes", labels), *self._writes_lane(grid, axis, history)))
-        if reads and history.reads.any:
+        if reads and history.reads.has_reads:
             lines.append((fit_label("reads", labels), *reads_lane(grid, history.reads)))
         lines.append((fit_label("term", labels), *_term_line(grid, history, names)))
         return [_row(label, cells, roles, number, cursor) for label, cells, roles in lines]
 
     def _writes_lane(self, grid: Grid, axis: TimeAxis, history: History) -> tuple[list[str], list[str]]:
-        counts = history.acks(grid.start, grid.cell_s, grid.cells)
+        counts = history.acks_per_cell(grid.start, grid.cell_s, grid.cells)
         current = grid.cell(axis.now)
         if 0 <= current < grid.cells:
             # The present cell: once enough of it has passed, it is shown as if it continued in the same way.
             part = (axis.now - grid.start) / grid.cell_s - current
             counts[current] = counts[current] / part if part > 0.4 else 0.0
         rate = max(counts, default=0.0) / grid.cell_s
-        if axis.view != self._view:
-            self._view = axis.view
-            self.scale.forget()
+        if axis.view_key != self._view:
+            self._view = axis.view_key
+            self.scale.reset()
         top = self.scale.fit(rate, 10, axis.now) * grid.cell_s
         cells = [_BLOCKS[min(math.ceil(count / top * 8 - 1e-9), 8)] if count > 0 else " " for count in counts]
         roles = ["good"] * grid.cells
         _mark_unprobed(cells, roles, grid, history.first, axis.now)
         outages = history.account.outages(grid.start, grid.end, axis.now)
         for outage in outages:
-            _shade(cells, roles, *_window_cells(grid, outage))
+            _shade(cells, roles, *_outage_cells(grid, outage))
         for outage in outages:
-            text, at = _window_text(grid, outage)
+            text, at = _outage_label(grid, outage)
             # Reversed, so that the window looks like one solid block, blanks included.
             for offset, character in enumerate(text.replace(" ", "\u00a0")):
                 cells[at + offset], roles[at + offset] = character, "band bold reverse"
@@ -102,7 +102,7 @@ def fit_label(text: str, width: int) -> str:
     return shown.ljust(width)
 
 
-def _row(label: str, cells: list[str], roles: list[str], number: Number, cursor: int | None) -> Row:
+def _row(label: str, cells: list[str], roles: list[str], number: StyleNumber, cursor: int | None) -> Row:
     solid = None
     if cursor is not None and 0 <= cursor < len(cells):
         if cells[cursor] == " ":
@@ -131,8 +131,8 @@ def _node_lane(grid: Grid, history: History, node: str) -> tuple[list[str], list
             cells[cell], roles[cell] = STALE_GLYPH, "alarm"
     for fault in history.account.faults_between(grid.start, grid.end):
         if node in fault.nodes and 0 <= (cell := grid.cell(fault.at)) < grid.cells:
-            mended = fault.kind in _MENDING
-            cells[cell], roles[cell] = (MENDED_GLYPH, "good bold") if mended else (FAULT_GLYPH, "warn bold")
+            mended = fault.kind in _UNDO_KINDS
+            cells[cell], roles[cell] = (FAULT_UNDONE_GLYPH, "good bold") if mended else (FAULT_GLYPH, "warn bold")
     return cells, roles
 
 
@@ -146,7 +146,7 @@ def _state_role(state: NodeState, term: int | None) -> str:
     return f"{term_role(term)} bold" if state is NodeState.ELECTED else term_role(term)
 
 
-def _window_cells(grid: Grid, outage: Outage) -> tuple[int, int]:
+def _outage_cells(grid: Grid, outage: Outage) -> tuple[int, int]:
     """Return (first, one past the last) of the cells that an outage covers by half; at least one cell."""
     first = math.floor((outage.start - grid.start) / grid.cell_s + 0.5)
     after = max(math.floor((outage.end - grid.start) / grid.cell_s + 0.5), first + 1)
@@ -175,15 +175,15 @@ def _mark_unprobed(cells: list[str], roles: list[str], grid: Grid, first: float 
         else:
             cells[cell], roles[cell] = UNPROBED_GLYPH, "dim"
             silent.append(cell)
-    for start, after in stretches(silent):
+    for start, after in adjacent_ranges(silent):
         at = (start + after - len(UNPROBED_TEXT)) // 2
         if after - start >= len(UNPROBED_TEXT) + 2:
             cells[at : at + len(UNPROBED_TEXT)] = UNPROBED_TEXT
 
 
-def _window_text(grid: Grid, outage: Outage) -> tuple[str, int]:
+def _outage_label(grid: Grid, outage: Outage) -> tuple[str, int]:
     """Return the longest label that fits inside the outage (it must not cover successes), and its first cell."""
-    (first, after), seconds = _window_cells(grid, outage), outage.seconds
+    (first, after), seconds = _outage_cells(grid, outage), outage.seconds
     length = short_seconds(seconds)
     for text in (f" write downtime {length} ", f" downtime {length} ", length, f"{seconds:.1f}s"):
         if len(text) <= after - first:

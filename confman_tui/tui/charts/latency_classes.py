@@ -9,32 +9,32 @@ _BITS = 6
 """A bucket is one of 32 equal parts of a doubling: at most 3 % wide."""
 
 
-class LatencyClasses:
+class LatencyBuckets:
     """One second's latencies, bucketed on first use, because most terminals have no room for the histogram."""
 
-    __slots__ = ("_classes", "_counted")
+    __slots__ = ("_buckets", "_counted")
 
-    def __init__(self, counted: Mapping[int, int]) -> None:
-        self._counted = counted
-        self._classes: Counter[int] | None = None
+    def __init__(self, counts_by_us: Mapping[int, int]) -> None:
+        self._counted = counts_by_us
+        self._buckets: Counter[int] | None = None
 
     @property
-    def classes(self) -> Counter[int]:
+    def buckets(self) -> Counter[int]:
         """Requests per bucket, by the bucket's lower bound in µs."""
-        if self._classes is None:
+        if self._buckets is None:
             found: Counter[int] = Counter()
             held = found.get
             for value, count in self._counted.items():
                 shift = max(value.bit_length() - _BITS, 0)
                 slot = value >> shift << shift
                 found[slot] = held(slot, 0) + count
-            self._classes, self._counted = found, {}
-        return self._classes
+            self._buckets, self._counted = found, {}
+        return self._buckets
 
 
-def together(seconds: Iterable[LatencyClasses]) -> list[tuple[int, int]]:
+def sum_buckets(seconds: Iterable[LatencyBuckets]) -> list[tuple[int, int]]:
     """Return (µs, requests) of each bucket, summed over several seconds and sorted by latency."""
     whole: Counter[int] = Counter()
     for second in seconds:
-        whole.update(second.classes)
+        whole.update(second.buckets)
     return sorted(whole.items())

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 import math
 
-from confman_tui.cluster.downtime.usual_gap import LEAST_WINDOW_S
+from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S
 from confman_tui.tui.charts.axis import TimeAxis
-from confman_tui.tui.charts.spec import Band, GraphSpec, Mark, band_cells, label_start
+from confman_tui.tui.charts.spec import Band, GraphSpec, MarkSpec, band_cells, label_start
 from confman_tui.tui.history.history import History
 
 
-def term_mark(x: float, term: int | None, role: str) -> Mark:
+def term_mark(x: float, term: int | None, role: str) -> MarkSpec:
     """Return the mark of a leader change, labelled with its term if that is known."""
     if term is None:
-        return Mark(x, "", role)
-    return Mark(x, f"term {term}", role, shorter=(f"term {term}", f"T{term}", str(term)))
+        return MarkSpec(x, "", role)
+    return MarkSpec(x, f"term {term}", role, shorter=(f"term {term}", f"T{term}", str(term)))
 
 
 def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int) -> None:
@@ -27,7 +27,7 @@ def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int
             f"{whole:.2f}s" if whole < 10 else f"{whole:.1f}s",
         )
         spec.bands.append(band)
-        if whole < LEAST_WINDOW_S:
+        if whole < MIN_WINDOW_S:
             band.label = ""
             continue
         first, after = band_cells(band.start, band.end, axis.span, columns)
@@ -40,18 +40,18 @@ def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int
             inside[-1].shorter = (*(inside[-1].shorter[:-1] or (words,)), words)
         else:
             x = round((after - 0.5) * axis.span / columns, 3)
-            spec.marks.append(Mark(x, words, "alarm", line=False, shorter=(words, words)))
+            spec.marks.append(MarkSpec(x, words, "alarm", line=False, shorter=(words, words)))
     spec.marks.sort(key=lambda mark: mark.x)
 
 
-def keep_apart(marks: list[Mark], columns: int, span: float) -> None:
+def resolve_label_overlaps(marks: list[MarkSpec], columns: int, span: float) -> None:
     """Shorten or drop labels that would overlap the next mark; the newest labels win. A label moves left of its line
     only as a last resort, since it may then seem to name the line before."""
     free = columns + 1
     for mark in reversed(marks):
         line = math.floor(mark.x * columns / span + 1e-6)
         forms = (mark.label, *mark.shorter)
-        starts = {form: label_start(Mark(mark.x, form, mark.role, line=mark.line), span, columns) for form in forms}
+        starts = {form: label_start(MarkSpec(mark.x, form, mark.role, line=mark.line), span, columns) for form in forms}
         fitting = [form for form, start in starts.items() if start + len(form) < free]
         mark.label = next((form for form in fitting[:2] if starts[form] >= line), fitting[0] if fitting else "")
         free = min(free, line, label_start(mark, span, columns)) if mark.label else min(free, line)

@@ -74,7 +74,7 @@ CAUSE_ROLES: dict[Cause, str] = {
 """Colour by cause. Only causes typical of a cluster in trouble have their own: further reds would look the same."""
 
 FAULT_GLYPH = "⚑"
-MENDED_GLYPH = "⚐"
+FAULT_UNDONE_GLYPH = "⚐"
 
 
 def term_color(term: int | None, dark: bool = True) -> str:

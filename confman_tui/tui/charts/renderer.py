@@ -9,7 +9,7 @@ import os
 
 import msgspec
 
-from confman_tui.core.child_process.inside import STDIN, end_with_program, keep_output_for_messages
+from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import incoming, send
 from confman_tui.tui.charts.spec import DrawGraph, GraphDrawn, GraphNotDrawn, GraphSpec
 
@@ -37,7 +37,7 @@ def serve(source: int, sink: int) -> None:
 def main() -> None:
     end_with_program()
     with contextlib.suppress(BrokenPipeError, KeyboardInterrupt):
-        serve(STDIN, keep_output_for_messages())
+        serve(STDIN, reserve_stdout_for_messages())
     # At exit, don't flush into a pipe that nobody reads.
     os._exit(0)
 

@@ -15,10 +15,10 @@ from confman_tui.tui.charts.spec import DrawGraph, GraphDrawn, GraphNotDrawn, Gr
 
 MODULE = "confman_tui.tui.charts.renderer"
 
-Answer = Callable[[Rows], None]
+OnDrawn = Callable[[Rows], None]
 
-RESTART_S = 3.0
-PATIENCE_S = 30.0
+MIN_RESTART_GAP_S = 3.0
+RESPONSE_TIMEOUT_S = 30.0
 """A renderer that is silent for this long is replaced. Its start alone can take 10 s on a busy machine."""
 
 
@@ -28,7 +28,7 @@ class _Request:
 
     key: str
     spec: GraphSpec
-    answer: Answer
+    on_drawn: OnDrawn
     deaths: int = 0
     """How many renderers died while drawing this graph."""
 
@@ -40,36 +40,39 @@ class _Child:
 
 
 @dataclass(slots=True)
-class _Together:
+class _Batch:
     """Drawn graphs that are buffered until all of them have arrived."""
 
     then: Callable[[], None]
     timer: asyncio.TimerHandle
-    held: list[tuple[_Request, Rows]] = field(default_factory=list)
+    drawn: list[tuple[_Request, Rows]] = field(default_factory=list)
 
 
 class ChartRenderer:
     """Draws graphs in one child process. Each graph has at most one request in progress and one waiting, the newest."""
 
     def __init__(
-        self, on_notice: Callable[[str], None] | None = None, command: list[str] | None = None, nap: float = RESTART_S
+        self,
+        on_notice: Callable[[str], None] | None = None,
+        command: list[str] | None = None,
+        restart_gap_s: float = MIN_RESTART_GAP_S,
     ) -> None:
         """Set up the client. ``on_notice`` gets a sentence when the renderer is restarted or can't run."""
         self._on_notice = on_notice
         self._command = command
-        self._nap = nap
+        self._restart_gap_s = restart_gap_s
         self._child: _Child | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
-        self._numbers = 0
+        self._last_id = 0
         self._sent: dict[int, _Request] = {}
         self._waiting: dict[str, _Request] = {}
         self._last_start = -1e9
         self._timer: asyncio.TimerHandle | None = None
-        self._watch: asyncio.TimerHandle | None = None
-        self._together: _Together | None = None
+        self._watchdog: asyncio.TimerHandle | None = None
+        self._batch: _Batch | None = None
         self._closed = False
         self._deaths = 0
-        self.starts = 0
+        self.start_count = 0
 
     @property
     def pid(self) -> int | None:
@@ -79,56 +82,56 @@ class ChartRenderer:
     def idle(self) -> bool:
         return not self._sent and not self._waiting
 
-    def request(self, key: str, spec: GraphSpec, answer: Answer, *, deaths: int = 0) -> None:
+    def request(self, key: str, spec: GraphSpec, on_drawn: OnDrawn, *, deaths: int = 0) -> None:
         """Request a graph for the widget ``key``; ``on_drawn`` gets its rows later, on this loop. ``deaths`` is how
         many renderers have died while drawing this graph."""
         if self._closed:
             return
-        request = self._waiting[key] = _Request(key, spec, answer, deaths)
+        request = self._waiting[key] = _Request(key, spec, on_drawn, deaths)
         if any(sent.key == key for sent in self._sent.values()):
             return
         if self._child is None:
             self._spawn_later()
         if self._child is not None:
             del self._waiting[key]
-            self._numbers += 1
-            self._sent[self._numbers] = request
-            self._child.pipe.send(DrawGraph(self._numbers, msgspec.Raw(msgspec.json.encode(spec))))
-            self._watch_answers()
+            self._last_id += 1
+            self._sent[self._last_id] = request
+            self._child.pipe.send(DrawGraph(self._last_id, msgspec.Raw(msgspec.json.encode(spec))))
+            self._reset_watchdog()
 
-    def _request_waiting(self) -> None:
+    def _send_waiting(self) -> None:
         for waiting in list(self._waiting.values()):
-            self.request(waiting.key, waiting.spec, waiting.answer, deaths=waiting.deaths)
+            self.request(waiting.key, waiting.spec, waiting.on_drawn, deaths=waiting.deaths)
 
-    def together(self, then: Callable[[], None], within_s: float) -> None:
+    def deliver_together(self, then: Callable[[], None], within_s: float) -> None:
         """Deliver all pending graphs at once, when the last arrives or after ``within_s``; then call ``then``."""
-        self._release()
+        self._deliver_batch()
         if self._closed or self.idle:
             then()
             return
-        timer = asyncio.get_running_loop().call_later(within_s, self._release)
-        self._together = _Together(then, timer)
+        timer = asyncio.get_running_loop().call_later(within_s, self._deliver_batch)
+        self._batch = _Batch(then, timer)
 
-    def _release(self) -> None:
-        if (kept := self._take_together()) is not None:
-            for request, rows in kept.held:
-                request.answer(rows)
-            kept.then()
+    def _deliver_batch(self) -> None:
+        if (batch := self._take_batch()) is not None:
+            for request, rows in batch.drawn:
+                request.on_drawn(rows)
+            batch.then()
 
-    def _take_together(self) -> _Together | None:
-        kept, self._together = self._together, None
-        if kept is not None:
-            kept.timer.cancel()
-        return kept
+    def _take_batch(self) -> _Batch | None:
+        batch, self._batch = self._batch, None
+        if batch is not None:
+            batch.timer.cancel()
+        return batch
 
-    def forget(self, key: str) -> None:
+    def cancel(self, key: str) -> None:
         """Drop this widget's waiting request, and discard its graph in progress."""
         self._waiting.pop(key, None)
-        for request, _rows in self._together.held if self._together is not None else ():
+        for request, _rows in self._batch.drawn if self._batch is not None else ():
             if request.key == key:
-                request.answer = _nobody
+                request.on_drawn = _discard
         for number in [number for number, request in self._sent.items() if request.key == key]:
-            self._sent[number].answer = _nobody
+            self._sent[number].on_drawn = _discard
 
     def start(self) -> None:
         """Start the child now, so that the first graph does not have to wait for it. Needs a running loop."""
@@ -138,8 +141,8 @@ class ChartRenderer:
     def close(self) -> None:
         """End the child and take no more requests. Returns within a moment; may be called again."""
         self._closed = True
-        together, self._together = self._together, None
-        for timer in (self._timer, self._watch, None if together is None else together.timer):
+        together, self._batch = self._batch, None
+        for timer in (self._timer, self._watchdog, None if together is None else together.timer):
             if timer is not None:
                 timer.cancel()
         self._waiting.clear()
@@ -149,8 +152,8 @@ class ChartRenderer:
     def _spawn_later(self) -> None:
         """Start a child now, or once the restart gap has passed."""
         # A renderer that keeps dying is only retried now and then.
-        nap = self._nap * 2 ** min(self._deaths, 4)
-        left = self._last_start + nap - time.monotonic()
+        restart_gap_s = self._restart_gap_s * 2 ** min(self._deaths, 4)
+        left = self._last_start + restart_gap_s - time.monotonic()
         if left <= 0:
             self._spawn()
         elif self._timer is None and self._loop is not None:
@@ -162,7 +165,7 @@ class ChartRenderer:
             return
         if self._child is None:
             self._spawn()
-        self._request_waiting()
+        self._send_waiting()
 
     def _spawn(self) -> None:
         loop = self._loop = asyncio.get_running_loop()
@@ -177,35 +180,35 @@ class ChartRenderer:
         assert process.stdout is not None
         answers = GraphDrawn | GraphNotDrawn
         source, sink = process.stdout.fileno(), process.stdin.fileno()
-        self._child = _Child(process, MessagePipe(loop, source, sink, answers, self._answered, self._lost))
-        self.starts += 1
+        self._child = _Child(process, MessagePipe(loop, source, sink, answers, self._on_response, self._on_child_lost))
+        self.start_count += 1
 
-    def _answered(self, message: GraphDrawn | GraphNotDrawn) -> None:
+    def _on_response(self, message: GraphDrawn | GraphNotDrawn) -> None:
         request = self._sent.pop(message.id, None)
         if request is None:
             return
-        self._watch_answers()
+        self._reset_watchdog()
         self._deaths = 0
         if isinstance(message, GraphNotDrawn):
             self._notice(f"a graph could not be drawn: {message.error}")
-        elif self._together is not None:
-            self._together.held.append((request, message.rows))
+        elif self._batch is not None:
+            self._batch.drawn.append((request, message.rows))
         else:
-            request.answer(message.rows)
-        self._request_waiting()
-        if self.idle and (kept := self._take_together()) is not None:
-            for held, rows in kept.held:
-                held.answer(rows)
-            kept.then()
+            request.on_drawn(message.rows)
+        self._send_waiting()
+        if self.idle and (batch := self._take_batch()) is not None:
+            for held, rows in batch.drawn:
+                held.on_drawn(rows)
+            batch.then()
 
-    def _watch_answers(self) -> None:
-        if self._watch is not None:
-            self._watch.cancel()
-            self._watch = None
+    def _reset_watchdog(self) -> None:
+        if self._watchdog is not None:
+            self._watchdog.cancel()
+            self._watchdog = None
         if self._sent and self._loop is not None:
-            self._watch = self._loop.call_later(PATIENCE_S, self._lost)
+            self._watchdog = self._loop.call_later(RESPONSE_TIMEOUT_S, self._on_child_lost)
 
-    def _lost(self) -> None:
+    def _on_child_lost(self) -> None:
         """Resend the requests in progress to a new child, except requests that have already killed two."""
         self._drop_child()
         for number in sorted(self._sent):
@@ -221,7 +224,7 @@ class ChartRenderer:
             self._notice("graph renderer restarted")
         elif self._deaths == 3:
             self._notice("no graphs: their renderer ended three times without drawing one")
-        self._request_waiting()
+        self._send_waiting()
 
     def _drop_child(self) -> None:
         child, self._child = self._child, None
@@ -235,5 +238,5 @@ class ChartRenderer:
             self._on_notice(text)
 
 
-def _nobody(rows: Rows) -> None:
+def _discard(rows: Rows) -> None:
     """Ignore the rows of a cancelled request."""

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
-from confman_tui.results.graphs.model import Axis, Graph, Line, Unit
-from confman_tui.tui.charts.marks import keep_apart
+from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line
+from confman_tui.tui.charts.marks import resolve_label_overlaps
 from confman_tui.tui.charts.palette import member_role
-from confman_tui.tui.charts.spec import GraphSpec, Layer, Mark
+from confman_tui.tui.charts.spec import GraphSpec, Layer, MarkSpec
 from confman_tui.tui.charts.ticks import headroom
 
-LEFT = 5
+Y_AXIS_WIDTH = 5
 """Width of the value labels and the axis: constant, so that the picture does not shift sideways."""
-LABELS_FROM = 46
+RIGHT_LABELS_MIN_WIDTH = 46
 LegendItem = tuple[str, str, str]
 """(glyph, text, colour role)."""
-_HEAVY = ("p50", "p99", "after", "good", *map(member_role, range(5)))
+_HEAVY_LINE_ROLES = ("p50", "p99", "after", "good", *map(member_role, range(5)))
 
 
 def spec_of(graph: Graph, width: int, height: int) -> GraphSpec:
@@ -24,21 +24,21 @@ def spec_of(graph: Graph, width: int, height: int) -> GraphSpec:
     x, rows = graph.x, max(height - 2, 1)
     spec = GraphSpec(width, height, x.high if x.low == 0 else 1.0, 0.0, 1.0)
     fit_axis(spec, graph.y)
-    if width >= LABELS_FROM and graph.y.log:
-        spec.right = _labels([line for line in graph.lines if line.name and any(line.points)], spec, rows)
+    if width >= RIGHT_LABELS_MIN_WIDTH and graph.y.log:
+        spec.right = _right_labels([line for line in graph.lines if line.name and any(line.points)], spec, rows)
     columns = columns_of(spec)
     free = columns + 9.0
     # the last label matters most: earlier ones are shown where there is room
-    for value, label in reversed(x.ticks(max(columns // 8, 2), across=True)):
-        middle = x.share(value) * columns
+    for value, label in reversed(x.ticks(max(columns // 8, 2), horizontal=True)):
+        middle = x.position(value) * columns
         if middle + len(label) / 2 <= free:
-            spec.x_ticks.insert(0, (round(x.share(value) * spec.x_end, 4), label))
+            spec.x_ticks.insert(0, (round(x.position(value) * spec.x_end, 4), label))
             free = middle - len(label) / 2 - 1
     spec.layers = [layer for line in graph.lines for layer in _layers(line, x, spec)]
     spec.marks = [
-        Mark(x.share(mark.x) * spec.x_end, mark.text, mark.role, shorter=mark.shorter) for mark in graph.marks
+        MarkSpec(x.position(mark.x) * spec.x_end, mark.text, mark.role, shorter=mark.shorter) for mark in graph.marks
     ]
-    keep_apart(spec.marks, columns, spec.x_end)
+    resolve_label_overlaps(spec.marks, columns, spec.x_end)
     return spec
 
 
@@ -46,18 +46,20 @@ def legend_of(graph: Graph) -> tuple[LegendItem, ...]:
     """Return a legend item for each named line, with a glyph that resembles the line."""
     glyphs = {"area": "█", "bars": "█", "dots": "•"}
     named = [line for line in graph.lines if line.name]
-    return tuple((glyphs.get(one.kind, "▄" if one.role in _HEAVY else "⠤"), one.name, one.role) for one in named)
+    return tuple(
+        (glyphs.get(one.kind, "▄" if one.role in _HEAVY_LINE_ROLES else "⠤"), one.name, one.role) for one in named
+    )
 
 
 def columns_of(spec: GraphSpec) -> int:
-    return max(spec.width - LEFT - max((len(text) for _, text, _ in spec.right), default=0), 4)
+    return max(spec.width - Y_AXIS_WIDTH - max((len(text) for _, text, _ in spec.right), default=0), 4)
 
 
 def fit_axis(spec: GraphSpec, y: Axis) -> None:
     rows = max(spec.height - 2, 1)
     ticks = y.ticks(max(rows // 2, 2) if y.log else min(max(rows // 2, 2), 6))
-    counted = y.unit in (Unit.PER_SECOND, Unit.NUMBER) and y.high >= 1
-    spec.y_ticks = [(value, text.rjust(LEFT - 1)) for value, text in ticks if not (counted and value % 1)]
+    counted = y.unit in (AxisUnit.PER_SECOND, AxisUnit.NUMBER) and y.high >= 1
+    spec.y_ticks = [(value, text.rjust(Y_AXIS_WIDTH - 1)) for value, text in ticks if not (counted and value % 1)]
     spec.log, spec.y_low = y.log, y.low
     spec.y_high = y.low * (y.high / y.low) ** headroom(rows) if y.log else y.high * headroom(rows)
 
@@ -65,7 +67,10 @@ def fit_axis(spec: GraphSpec, y: Axis) -> None:
 def _layers(line: Line, x: Axis, spec: GraphSpec) -> Iterator[Layer]:
     stretches = [list(filter(None, points)) for known, points in groupby(line.points, bool) if known]
     runs = [
-        ([round(x.share(at) * spec.x_end, 4) for at, _ in points], [round(min(y, spec.y_high), 4) for _, y in points])
+        (
+            [round(x.position(at) * spec.x_end, 4) for at, _ in points],
+            [round(min(y, spec.y_high), 4) for _, y in points],
+        )
         for points in stretches
     ]
     match line.kind:
@@ -80,7 +85,7 @@ def _layers(line: Line, x: Axis, spec: GraphSpec) -> Iterator[Layer]:
             yield Layer("area", line.role, [run for run in runs if any(run[1])])
             yield Layer("line", "dim", [run for run in runs if not any(run[1])], "_")
         case kind:
-            yield Layer(kind, line.role, runs, heavy=kind == "line" and line.role in _HEAVY)
+            yield Layer(kind, line.role, runs, heavy=kind == "line" and line.role in _HEAVY_LINE_ROLES)
             if line.tips:
                 yield Layer("points", line.role, runs, "●")
 
@@ -96,13 +101,13 @@ def _bars(xs: Sequence[float], ys: Sequence[float], spec: GraphSpec) -> tuple[li
     return found
 
 
-def _labels(lines: Sequence[Line], spec: GraphSpec, rows: int) -> list[tuple[float, str, str]]:
+def _right_labels(lines: Sequence[Line], spec: GraphSpec, rows: int) -> list[tuple[float, str, str]]:
     """Return (y, text, role) labels: the last word of each line's name, near its end, one per row."""
     y = Axis(spec.y_low, spec.y_high, log=True)
     ends = [(max(filter(None, line.points))[1], line) for line in reversed(lines)]
     ends = sorted(ends, key=lambda end: -end[0])[-rows:]
     found, above = [], rows
     for below, (value, line) in zip(range(len(ends) - 1, -1, -1), ends, strict=True):
-        above = max(min(int(y.share(value) * rows), above - 1), below)
+        above = max(min(int(y.position(value) * rows), above - 1), below)
         found.append((y.low * (y.high / y.low) ** ((above + 0.5) / rows), f" {line.name.split()[-1]}", line.role))
     return found

@@ -26,7 +26,7 @@ class Layer(msgspec.Struct, array_like=True):
     heavy: bool = False
 
 
-class Mark(msgspec.Struct, array_like=True):
+class MarkSpec(msgspec.Struct, array_like=True):
     """A vertical line on a graph with a label at its top, or the label alone."""
 
     x: float
@@ -55,7 +55,7 @@ def band_cells(start: float, end: float, x_end: float, columns: int) -> tuple[in
     return max(first, 0), min(after, columns)
 
 
-def label_start(mark: Mark, x_end: float, columns: int) -> int:
+def label_start(mark: MarkSpec, x_end: float, columns: int) -> int:
     """Return the first column of a mark's label: right of its line or, without room there, left of it."""
     start = math.floor((mark.x + (x_end / columns if mark.line else 0)) * columns / x_end + 1e-6)
     return start if start + len(mark.label) <= columns else max(start - 1 - len(mark.label), 0)
@@ -80,7 +80,7 @@ class GraphSpec(msgspec.Struct):
     left_out: list[tuple[float, float]] = []
     """(from, to) x ranges that are drawn dotted because their metrics don't count, such as a warm-up."""
     layers: list[Layer] = []
-    marks: list[Mark] = []
+    marks: list[MarkSpec] = []
 
     def roles(self) -> list[str]:
         """Return the graph's colour roles in a fixed order; the rows' style numbers are indexes into this list."""

@@ -13,7 +13,7 @@ from textual.strip import Strip
 Row = Sequence[str | int]
 """Text and style number in turn; each character is one cell wide."""
 
-_GAP = 6
+_MAX_JOINED_GAP = 6
 """Unchanged cells that are written anyway, because moving over them costs as many bytes."""
 _BLOCK = 8
 """Cells that are compared at once: most rows change in a few."""
@@ -58,7 +58,7 @@ def changed_spans(old: Row, new: Row) -> Iterator[tuple[int, int]]:
             # a blank looks the same in every style
             if before[index] == after[index] and (after[index] == " " or styles_before[index] == styles[index]):
                 continue
-            if begin is not None and index - last > _GAP:
+            if begin is not None and index - last > _MAX_JOINED_GAP:
                 yield begin, last + 1
                 begin = None
             if begin is None:
@@ -74,7 +74,7 @@ def _cells(row: Row) -> tuple[str, str]:
     return "".join(texts), "".join([chr(int(style)) * len(text) for text, style in zip(texts, row[1::2], strict=True)])
 
 
-class Picture:
+class StripCache:
     """The last rows of a widget and their strips; finds what has to be rewritten when rows change."""
 
     def __init__(self) -> None:

@@ -11,10 +11,10 @@ from confman_tui.results.graphs.ticks import nice_step
 _TIME_STEPS = (1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600)
 
 
-def linear_top(highest: float, most: int) -> tuple[float, float]:
+def linear_top(highest: float, max_steps: int) -> tuple[float, float]:
     """Return (top, step) of an axis from zero that covers ``highest`` in at most ``max_steps`` steps."""
     wanted = max(highest, 1.0)
-    step = max(nice_step(wanted, max(most, 1)), 1.0)
+    step = max(nice_step(wanted, max(max_steps, 1)), 1.0)
     return math.ceil(wanted / step - 1e-9) * step, step
 
 
@@ -37,23 +37,23 @@ def time_step(span: float, columns: int, room: int = 9) -> int:
 class LinearScale:
     """The top of an axis from zero that grows at once and shrinks late, so that it does not jump each second."""
 
-    patience_s: float = 8.0
+    shrink_after_s: float = 8.0
     top: float = 0.0
     _small_since: float | None = None
 
-    def forget(self) -> None:
+    def reset(self) -> None:
         self.top, self._small_since = 0.0, None
 
-    def fit(self, highest: float, most: int, now: float) -> float:
+    def fit(self, highest: float, max_steps: int, now: float) -> float:
         """Return the axis' top to draw with now, given the highest visible value."""
-        wanted, _ = linear_top(highest, most)
+        wanted, _ = linear_top(highest, max_steps)
         if wanted >= self.top or self.top == 0:
             self.top, self._small_since = wanted, None
         elif wanted > 0.7 * self.top:
             self._small_since = None
         elif self._small_since is None or now < self._small_since:
             self._small_since = now
-        elif now - self._small_since >= self.patience_s:
+        elif now - self._small_since >= self.shrink_after_s:
             self.top, self._small_since = wanted, None
         return self.top
 
@@ -62,18 +62,18 @@ class LinearScale:
 class LogScale:
     """The ends of a logarithmic axis, each on 1, 2 or 5 times a power of ten; widens at once, narrows late."""
 
-    patience_s: float = 8.0
+    shrink_after_s: float = 8.0
     low: float = 0.0
     high: float = 0.0
     _wide_since: float | None = None
 
-    def forget(self) -> None:
+    def reset(self) -> None:
         self.low = self.high = 0.0
         self._wide_since = None
 
     def fit(self, lowest: float, highest: float, now: float) -> tuple[float, float]:
         """Return the axis' (low, high) to draw with now."""
-        wanted = Axis.around((lowest, highest))
+        wanted = Axis.log_around((lowest, highest))
         low, high = wanted.low, wanted.high
         if self.high == 0:
             self.low, self.high = low, high
@@ -85,6 +85,6 @@ class LogScale:
             self._wide_since = None
         elif self._wide_since is None or now < self._wide_since:
             self._wide_since = now
-        elif now - self._wide_since >= self.patience_s:
+        elif now - self._wide_since >= self.shrink_after_s:
             self.low, self.high, self._wide_since = low, high, None
         return self.low, self.high

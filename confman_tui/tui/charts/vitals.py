@@ -25,7 +25,7 @@ class Vital:
     reported: Callable[[ClusterHealth], bool]
     """Returns whether the system reports this metric."""
     empty_text: str = "no data in this period"
-    least_top: float = 1.0
+    min_top: float = 1.0
     """The axis reaches at least this value, so that noise stays flat."""
 
 
@@ -35,7 +35,7 @@ VITALS = (
         "replication lag · entries",
         lambda health: {member.name: member.lag_entries for member in health.members},
         lambda health: any(member.lag_entries is not None for member in health.members),
-        least_top=20,
+        min_top=20,
     ),
     Vital(
         "WAL fsync p99 · ms",
@@ -60,10 +60,10 @@ class VitalPlot(TimePlot):
         self._scale = LinearScale()
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        self.seconds = bucket_seconds(axis.span)
+        self.seconds_per_point = bucket_seconds(axis.span)
         series: dict[str, list[Point | None]] = {}
         samples = history.assessments.between(axis.start, min(axis.end, axis.now))
-        for _, group in groupby(samples, lambda health: health.at // self.seconds):
+        for _, group in groupby(samples, lambda health: health.at // self.seconds_per_point):
             period = list(group)
             values = [self.vital.values(health) for health in period]
             for name in values[-1]:
@@ -77,8 +77,8 @@ class VitalPlot(TimePlot):
         if not lines:
             self.legend = ()
             return None
-        if self._seen_anew(axis):
-            self._scale.forget()
+        if self._view_changed(axis):
+            self._scale.reset()
         highest = max(point[1] for line in lines for point in line.points if point)
-        top = self._scale.fit(max(highest, self.vital.least_top), min(max((height - 2) // 2, 2), 6), axis.now)
-        return self._frame(lines, Axis(0.0, top), axis, history, (width, height))
+        top = self._scale.fit(max(highest, self.vital.min_top), min(max((height - 2) // 2, 2), 6), axis.now)
+        return self._annotated_spec(lines, Axis(0.0, top), axis, history, (width, height))

@@ -12,9 +12,9 @@ _SLOTS = round(1 / SLOT_S)
 class AckStore:
     """Acknowledged writes: in 50 ms slots for the last 15 minutes, then by the second, then by ten seconds."""
 
-    FINE = 900
-    SECONDS = 7_200
-    TENS = 8_640
+    MAX_SLOTTED_SECONDS = 900
+    MAX_SECONDS = 7_200
+    MAX_TENS = 8_640
 
     def __init__(self) -> None:
         self._slots: dict[int, array[int]] = {}
@@ -27,25 +27,25 @@ class AckStore:
         slots = self._slots.get(second)
         if slots is None:
             slots = self._slots[second] = array("I", bytes(4 * _SLOTS))
-            if len(self._slots) > self.FINE:
-                self._age()
+            if len(self._slots) > self.MAX_SLOTTED_SECONDS:
+                self._merge_oldest()
         slots[index] += count
 
-    def _age(self) -> None:
+    def _merge_oldest(self) -> None:
         for second in sorted(self._slots)[:60]:
             self._seconds[second] = self._seconds.get(second, 0) + sum(self._slots.pop(second))
-        if len(self._seconds) > self.SECONDS:
+        if len(self._seconds) > self.MAX_SECONDS:
             for second in sorted(self._seconds)[:600]:
                 self._tens[second // 10] = self._tens.get(second // 10, 0) + self._seconds.pop(second)
-        if len(self._tens) > self.TENS:
+        if len(self._tens) > self.MAX_TENS:
             for ten in sorted(self._tens)[:360]:
                 del self._tens[ten]
 
     def copy(self) -> AckStore:
-        kept = AckStore()
-        kept._slots = {second: slots[:] for second, slots in self._slots.items()}
-        kept._seconds, kept._tens = dict(self._seconds), dict(self._tens)
-        return kept
+        clone = AckStore()
+        clone._slots = {second: slots[:] for second, slots in self._slots.items()}
+        clone._seconds, clone._tens = dict(self._seconds), dict(self._tens)
+        return clone
 
     def total(self) -> int:
         return sum(map(sum, self._slots.values())) + sum(self._seconds.values()) + sum(self._tens.values())
@@ -53,7 +53,7 @@ class AckStore:
     def __len__(self) -> int:
         return len(self._slots) + len(self._seconds) + len(self._tens)
 
-    def spread(self, start: float, width: float, cells: int) -> list[float]:
+    def per_cell(self, start: float, width: float, cells: int) -> list[float]:
         """Return the count in each cell of ``width`` seconds from ``start``, splitting slots at cell edges."""
         counts = [0.0] * cells
         end = start + cells * width
@@ -63,19 +63,19 @@ class AckStore:
             if slots is not None and not by_second:
                 for index, count in enumerate(slots):
                     if count:
-                        _share(counts, (second + index * SLOT_S - start) / width, SLOT_S / width, count)
+                        _add_evenly(counts, (second + index * SLOT_S - start) / width, SLOT_S / width, count)
                 continue
             total = sum(slots) if slots is not None else self._seconds.get(second, 0)
             if total:
-                _share(counts, (second - start) / width, 1 / width, total)
+                _add_evenly(counts, (second - start) / width, 1 / width, total)
             elif self._tens:
                 tenth = self._tens.get(second // 10, 0) / 10
                 if tenth:
-                    _share(counts, (second - start) / width, 1 / width, tenth)
+                    _add_evenly(counts, (second - start) / width, 1 / width, tenth)
         return counts
 
 
-def _share(cells: list[float], at: float, length: float, count: float) -> None:
+def _add_evenly(cells: list[float], at: float, length: float, count: float) -> None:
     first = math.floor(at)
     if at + length <= first + 1:
         if 0 <= first < len(cells):

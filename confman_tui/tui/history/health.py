@@ -35,6 +35,6 @@ class HealthStore:
         return [health for tier in (self._older, self._recent) for health in tier if start <= health.at <= end]
 
     def copy(self) -> HealthStore:
-        kept = copy(self)
-        kept._recent, kept._older = self._recent.copy(), self._older.copy()
-        return kept
+        clone = copy(self)
+        clone._recent, clone._older = self._recent.copy(), self._older.copy()
+        return clone

@@ -8,9 +8,9 @@ from copy import copy
 from dataclasses import dataclass, replace
 
 from confman_tui.cluster.metrics.history import MetricsHistory
-from confman_tui.cluster.states import NO_ANSWER_STATES, ClusterView, NodeState
-from confman_tui.results.account import Account
-from confman_tui.results.roles import MOST_KEPT
+from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
+from confman_tui.results.account import RunTimeline
+from confman_tui.results.roles import MAX_RECORDS
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.track import Track
 from confman_tui.session import events
@@ -25,10 +25,10 @@ HEALTH_S = 600
 
 
 @dataclass(slots=True)
-class _Health:
+class _PollLatencies:
     """The slowest poll of each second, for one node."""
 
-    done: deque[tuple[int, float | None]]
+    worst_by_second: deque[tuple[int, float | None]]
     second: int = 0
     worst: float | None = None
     unanswered: bool = False
@@ -41,7 +41,7 @@ class History:
         self.nodes: tuple[str, ...] = ()
         self.first: float | None = None
         """The time of the earliest data."""
-        self.account = Account()
+        self.account = RunTimeline()
         """Roles, faults, elections and outages, as tables and reports show them."""
         self._samples = SampleStore()
         self._acks = AckStore()
@@ -51,16 +51,16 @@ class History:
         self.streaming = (False, False)
         """Whether the latest run has watchers, and whether it has leases."""
         self.assessments = HealthStore()
-        self._health: dict[str, _Health] = {}
-        self._scenarios: deque[ScenarioSpan] = deque(maxlen=MOST_KEPT)
+        self._health: dict[str, _PollLatencies] = {}
+        self._scenarios: deque[ScenarioSpan] = deque(maxlen=MAX_RECORDS)
 
     def apply(self, event: events.Event) -> None:
-        self.account.take(event)
+        self.account.add_event(event)
         match event:
             case events.ConfigurationChanged() if event.nodes:
                 self.nodes = event.nodes
             case events.ClusterChanged(view):
-                self._viewed(view)
+                self._record_view(view)
             case events.HealthChanged(health):
                 self.assessments.add(health)
             case events.FactObserved(fact):
@@ -85,11 +85,14 @@ class History:
                 self._scenario_ended(event)
 
     def copy(self) -> History:
-        kept = copy(self)
+        clone = copy(self)
         for name in ("account", "_samples", "_acks", "reads", "metrics", "assessments", "_scenarios"):
-            setattr(kept, name, getattr(self, name).copy())
-        kept._health = {node: replace(health, done=health.done.copy()) for node, health in self._health.items()}
-        return kept
+            setattr(clone, name, getattr(self, name).copy())
+        clone._health = {
+            node: replace(health, worst_by_second=health.worst_by_second.copy())
+            for node, health in self._health.items()
+        }
+        return clone
 
     # Recording
 
@@ -97,18 +100,18 @@ class History:
         if self.first is None or at < self.first:
             self.first = at
 
-    def _viewed(self, view: ClusterView) -> None:
+    def _record_view(self, view: ClusterView) -> None:
         self._note_start(view.at)
         if set(self.nodes) != {node.node for node in view.nodes}:
             self.nodes = tuple(node.node for node in view.nodes)
         for node in view.nodes:
             if node.state is not NodeState.UNKNOWN:
-                self._note_latency(node.node, view.at, None if node.state in NO_ANSWER_STATES else node.latency_s)
+                self._note_latency(node.node, view.at, None if node.state in NO_RESPONSE_STATES else node.latency_s)
 
     def _note_latency(self, node: str, at: float, latency: float | None) -> None:
-        health = self._health.setdefault(node, _Health(deque(maxlen=HEALTH_S), second=int(at)))
+        health = self._health.setdefault(node, _PollLatencies(deque(maxlen=HEALTH_S), second=int(at)))
         if int(at) > health.second:
-            health.done.append((health.second, None if health.unanswered else health.worst))
+            health.worst_by_second.append((health.second, None if health.unanswered else health.worst))
             health.second, health.worst, health.unanswered = int(at), None, False
         if latency is None:
             health.unanswered = True
@@ -131,25 +134,25 @@ class History:
 
     # Queries
 
-    def health(self, node: str) -> tuple[float | None, ...]:
+    def last_minute_polls(self, node: str) -> tuple[float | None, ...]:
         """Return the slowest poll, in seconds, of each of the last 60 seconds; None where a poll got no response."""
         health = self._health.get(node)
-        return tuple(worst for _, worst in list(health.done)[-60:]) if health is not None else ()
+        return tuple(worst for _, worst in list(health.worst_by_second)[-60:]) if health is not None else ()
 
-    def health_seconds(self, node: str, start: float, end: float) -> list[tuple[float, float]]:
+    def slowest_polls(self, node: str, start: float, end: float) -> list[tuple[float, float]]:
         """Return (second, slowest poll in seconds) for each second of this period in which the node responded."""
         health = self._health.get(node)
         if health is None:
             return []
-        return [(float(at), worst) for at, worst in health.done if worst is not None and start <= at < end]
+        return [(float(at), worst) for at, worst in health.worst_by_second if worst is not None and start <= at < end]
 
     def samples(self, start: float, end: float, seconds: float = 1.0) -> list[SecondsBucket]:
         """Return the samples of this period, merged into buckets of at least ``seconds`` seconds."""
         found = self._samples.between(start, end)
         return found if seconds <= 1.0 else merge_buckets(found, seconds)
 
-    def acks(self, start: float, width: float, cells: int) -> list[float]:
-        return self._acks.spread(start, width, cells)
+    def acks_per_cell(self, start: float, width: float, cells: int) -> list[float]:
+        return self._acks.per_cell(start, width, cells)
 
     def scenarios(self, start: float, end: float) -> tuple[ScenarioSpan, ...]:
         return tuple(span for span in self._scenarios if span.start < end and (span.end is None or span.end > start))
@@ -172,7 +175,7 @@ class History:
             leader=roles.leader.at(at) if known else None,
             term=roles.term.at(at) if known else None,
             states={node: was[0] for node in self.nodes if known and (was := roles.nodes.get(node, Track()).at(at))},
-            acks_per_s=sum(self._acks.spread(at - 0.5, 0.5, 2)),
+            acks_per_s=sum(self._acks.per_cell(at - 0.5, 0.5, 2)),
             bucket=next((one for one in self._samples.between(at, at + 1e-3) if one.start <= at < one.end), None),
             outage=next((one for one in self.account.outages(at, at + 1e-3, now) if one.start <= at), None),
             faults=self.account.faults_between(at - 0.5, at + 0.5),

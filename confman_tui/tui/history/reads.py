@@ -9,11 +9,11 @@ from confman_tui.checks.reads.judgement import StaleRead
 from confman_tui.session.events import RegistersRead
 from confman_tui.tui.history.acks import AckStore
 
-MOST_STALE = 2_000
+MAX_STALE_READS = 2_000
 
 
 @dataclass(frozen=True, slots=True)
-class ReadsSeen:
+class ReadCounts:
     """The numbers of fresh, stale and refused reads in one period."""
 
     fresh: float = 0.0
@@ -26,12 +26,12 @@ class ReadStore:
     """Fresh, stale and refused reads over time."""
 
     def __init__(self) -> None:
-        self.any = False
+        self.has_reads = False
         self._stores = tuple(AckStore() for _ in range(3))
-        self._stale: deque[StaleRead] = deque(maxlen=MOST_STALE)
+        self._stale: deque[StaleRead] = deque(maxlen=MAX_STALE_READS)
 
     def add(self, event: RegistersRead) -> None:
-        self.any = True
+        self.has_reads = True
         for start, *counts in event.counts:
             for store, count in zip(self._stores, counts, strict=True):
                 if count:
@@ -40,16 +40,16 @@ class ReadStore:
             self._stale.append(event.oldest)
 
     def copy(self) -> ReadStore:
-        kept = ReadStore()
-        kept.any = self.any
-        kept._stores = tuple(store.copy() for store in self._stores)
-        kept._stale = self._stale.copy()
-        return kept
+        clone = ReadStore()
+        clone.has_reads = self.has_reads
+        clone._stores = tuple(store.copy() for store in self._stores)
+        clone._stale = self._stale.copy()
+        return clone
 
-    def spread(self, start: float, width: float, cells: int) -> list[ReadsSeen]:
+    def per_cell(self, start: float, width: float, cells: int) -> list[ReadCounts]:
         """Return the reads in each cell of ``width`` seconds from ``start``."""
-        found = [store.spread(start, width, cells) for store in self._stores]
-        return [ReadsSeen(*counts) for counts in zip(*found, strict=True)]
+        found = [store.per_cell(start, width, cells) for store in self._stores]
+        return [ReadCounts(*counts) for counts in zip(*found, strict=True)]
 
     def stale(self, start: float, end: float) -> list[StaleRead]:
         """Return this period's individually recorded stale reads: the stalest of each half second."""

@@ -16,7 +16,7 @@ def merge_buckets(buckets: list[SecondsBucket], seconds: float) -> list[SecondsB
     for bucket in buckets:
         own = (math.floor(bucket.start / seconds), bucket.scenario)
         if merged and own == slot:
-            merged[-1] = merged[-1].merged(bucket)
+            merged[-1] = merged[-1].merged_with(bucket)
         else:
             merged.append(bucket)
             slot = own
@@ -40,9 +40,9 @@ class SampleStore:
         self._fine.append(bucket)
         if len(self._fine) > self.FINE + 60:
             chunk = [self._fine.popleft() for _ in range(60)]
-            self._age(0, chunk)
+            self._merge_into_tier(0, chunk)
 
-    def _age(self, tier: int, chunk: list[SecondsBucket]) -> None:
+    def _merge_into_tier(self, tier: int, chunk: list[SecondsBucket]) -> None:
         seconds, most = self.TIERS[tier]
         kept = self._older[tier]
         joint = [kept.pop(), *chunk] if kept else chunk
@@ -50,7 +50,7 @@ class SampleStore:
         if len(kept) > most + 60:
             oldest, self._older[tier] = kept[:60], kept[60:]
             if tier + 1 < len(self.TIERS):
-                self._age(tier + 1, oldest)
+                self._merge_into_tier(tier + 1, oldest)
 
     def copy(self) -> SampleStore:
         kept = SampleStore()

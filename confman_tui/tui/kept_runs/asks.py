@@ -13,8 +13,8 @@ from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.text import clean
 
-MOST = 80
-_MOST_NAMED = 6
+MAX_LABEL_LENGTH = 80
+_MAX_LISTED_RUNS = 6
 
 
 class LabelDialog(AskDialog[str]):
@@ -31,21 +31,24 @@ class LabelDialog(AskDialog[str]):
         with Box("label", "enter · esc"):
             yield Static(clean(self._run, 200), markup=False)
             yield Static("Runs of one label are compared together. Without a text the run has none.", markup=False)
-            yield from self.field("label", clean(self._present, MOST), "")
+            yield from self.field("label", clean(self._present, MAX_LABEL_LENGTH), "")
             yield from self.buttons()
 
     def on_mount(self) -> None:
-        self.query_one(Input).max_length = MOST
+        self.query_one(Input).max_length = MAX_LABEL_LENGTH
         self.query_one(Input).focus()
 
-    def answer(self) -> str:
-        return clean(self.query_one(Input).value, MOST)
+    def read_form(self) -> str:
+        return clean(self.query_one(Input).value, MAX_LABEL_LENGTH)
 
 
-def removal(chosen: Sequence[RunRow], rows: Sequence[RunRow]) -> ConfirmDialog:
+def delete_confirmation(chosen: Sequence[RunRow], rows: Sequence[RunRow]) -> ConfirmDialog:
     """Return the dialog that confirms deleting the chosen runs. ``rows`` are all runs, to count their steps."""
     ids = [row.id for row in chosen]
-    named = [*ids[:_MOST_NAMED], *([f"and {len(ids) - _MOST_NAMED} more"] if len(ids) > _MOST_NAMED else [])]
+    named = [
+        *ids[:_MAX_LISTED_RUNS],
+        *([f"and {len(ids) - _MAX_LISTED_RUNS} more"] if len(ids) > _MAX_LISTED_RUNS else []),
+    ]
     steps = sum(row.manifest is not None and row.manifest.parent in ids and row.id not in ids for row in rows)
     if steps:
         named.append(f"with {'its' if len(ids) == 1 else 'their'} {steps} {'step' if steps == 1 else 'steps'}")

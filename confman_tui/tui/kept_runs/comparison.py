@@ -13,8 +13,8 @@ from textual.widgets import Static
 
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.elections import Election
-from confman_tui.results.comparison.model import Verdict
-from confman_tui.results.comparison.table import comparison_table, opening
+from confman_tui.results.comparison.model import ComparisonVerdict
+from confman_tui.results.comparison.table import comparison_table, intro_lines
 from confman_tui.results.graphs.of_comparison import comparison_graphs
 from confman_tui.results.store.loader import OpenedRun
 from confman_tui.results.store.run_store import StoredRun
@@ -23,13 +23,13 @@ from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import bars, cause
 from confman_tui.tui.kept_runs.reading import ComparedRuns
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.sheet import Sheet, said
+from confman_tui.tui.screens.sheet import ResultDialog, text_block
 from confman_tui.tui.text import clean
 
-MOST_BARS = 6
+MAX_ELECTIONS_PER_SIDE = 6
 
 
-class ComparisonDialog(Sheet):
+class ComparisonDialog(ResultDialog):
     """Shows the comparison of two runs, which the caller has already loaded."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("o", "report", "Report", show=False)]
@@ -43,11 +43,11 @@ class ComparisonDialog(Sheet):
         self._graphs = comparison_graphs(runs.comparison, 40)
 
     @property
-    def reading_keys(self) -> str:
+    def border_keys(self) -> str:
         return "o report · ↑ ↓ scroll · c copy · esc close"
 
     def compose(self) -> ComposeResult:
-        with Box(self._runs.comparison.name, self.reading_keys, wide=True, id="comparison-text"):
+        with Box(self._runs.comparison.name, self.border_keys, wide=True, id="comparison-text"):
             yield Static(id="verdict", markup=False)
             yield Container(id="graphs")
             yield Static(id="rest", markup=False)
@@ -57,18 +57,30 @@ class ComparisonDialog(Sheet):
 
     def show(self) -> None:
         runs, compared = self._runs, self._runs.comparison
-        verdict, *rest = opening(compared)
+        verdict, *rest = intro_lines(compared)
         plain = 3 if compared.experiment else 2
         sides, doubts = rest[:plain], rest[plain:]
         doubts += [problem for run in (*runs.old, *runs.new) for problem in run.problems]
-        tone: Tone = "bad" if compared.is_worse else "good" if compared.of(Verdict.BETTER) else "plain"
+        tone: Tone = (
+            "bad" if compared.is_worse else "good" if compared.with_verdict(ComparisonVerdict.BETTER) else "plain"
+        )
         tone = "warn" if tone == "good" and compared.failures else tone
-        head = said((verdict, tone), *((text, "plain") for text in sides), *((f"▲ {text}", "warn") for text in doubts))
+        head = text_block(
+            (verdict, tone), *((text, "plain") for text in sides), *((f"▲ {text}", "warn") for text in doubts)
+        )
         self.write("verdict", head, comparison_table(compared))
         self.draw(self._graphs)
         elections = {"old": _elections_of(runs.old), "new": _elections_of(runs.new)}
-        shown = [(f"{word}: {cause(*one)}", one[0]) for word, found in elections.items() for one in found[:MOST_BARS]]
-        more = [f"{word}: {len(found) - MOST_BARS} more" for word, found in elections.items() if len(found) > MOST_BARS]
+        shown = [
+            (f"{word}: {cause(*one)}", one[0])
+            for word, found in elections.items()
+            for one in found[:MAX_ELECTIONS_PER_SIDE]
+        ]
+        more = [
+            f"{word}: {len(found) - MAX_ELECTIONS_PER_SIDE} more"
+            for word, found in elections.items()
+            if len(found) > MAX_ELECTIONS_PER_SIDE
+        ]
         self.write("rest", partial(bars, shown), Table("", (), (), more))
 
 

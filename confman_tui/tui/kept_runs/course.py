@@ -15,7 +15,7 @@ from confman_tui.tui.history.history import History
 
 
 @dataclass(frozen=True, slots=True)
-class Course:
+class GraphData:
     """The data of a saved run's timeline and graphs."""
 
     history: History = field(default_factory=History)
@@ -25,13 +25,13 @@ class Course:
     """A sentence that says why data is missing; empty if the data is complete."""
 
 
-def course(stored: StoredRun, result: ScenarioResult | None, stop: Stop) -> Course:
+def load_graph_data(stored: StoredRun, result: ScenarioResult | None, stop: Stop) -> GraphData:
     """Read the run's events, until ``stop`` is set. Call this on a thread: 100,000 events take seconds."""
     try:
         reader = EventsReader(stored.path(EVENTS))
-        history, span = _fed(reader, stop)
+        history, span = _build_history(reader, stop)
     except ResultsError as error:
-        return Course(problem=f"no graphs: {error}")
+        return GraphData(problem=f"no graphs: {error}")
     manifest = stored.manifest
     if manifest.kind == "watch" and (view := history.account.watched.view) is not None:
         span = (history.first or manifest.started, max(manifest.ended or 0.0, view.at))
@@ -39,10 +39,10 @@ def course(stored: StoredRun, result: ScenarioResult | None, stop: Stop) -> Cour
     if result is not None:
         start = result.outcome.started - result.warmup_s
         span = (min(start, span[0]), result.outcome.ended) if span is not None else (start, result.outcome.ended)
-    return Course(history, span, reader.remark)
+    return GraphData(history, span, reader.remark)
 
 
-def _fed(reader: EventsReader, stop: Stop) -> tuple[History, tuple[float, float] | None]:
+def _build_history(reader: EventsReader, stop: Stop) -> tuple[History, tuple[float, float] | None]:
     """Return the history built from all events, and the run's (start, end) if known."""
     history = History()
     start: float | None = None

@@ -20,10 +20,10 @@ from confman_tui.results.offline.saved_run import check_saved
 from confman_tui.results.store.run_store import RunStore, StoredRun
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.kept_runs import keys, reading
-from confman_tui.tui.kept_runs.asks import LabelDialog, removal
+from confman_tui.tui.kept_runs.asks import LabelDialog, delete_confirmation
 from confman_tui.tui.kept_runs.comparison import ComparisonDialog
-from confman_tui.tui.kept_runs.listing import COLUMNS, Order, RunRow, about, found, with_steps_folded
-from confman_tui.tui.kept_runs.opened import Doing, dialog_for
+from confman_tui.tui.kept_runs.listing import COLUMNS, RunRow, SortOrder, details_line, filter_rows, with_steps_folded
+from confman_tui.tui.kept_runs.opened import SavedRunActions, dialog_for
 from confman_tui.tui.kept_runs.run_table import RunTable
 from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.screens.dialog import Dialog
@@ -37,11 +37,11 @@ Done = TypeVar("Done")
 
 
 @dataclass(frozen=True, slots=True)
-class Host:
+class HistoryCallbacks:
     """What the run history screen needs from the app."""
 
-    say: Callable[[str, SeverityLevel], None]
-    why_not_now: Callable[[], str | None]
+    toast: Callable[[str, SeverityLevel], None]
+    why_unreadable: Callable[[], str | None]
     """Returns why saved runs can't be read now, or None if they can."""
     replay: Callable[[StoredRun], None]
 
@@ -54,19 +54,19 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         Binding("q,h", "leave", "Close", show=False),
     ]
 
-    def __init__(self, store: RunStore, renderer: ChartRenderer, host: Host) -> None:
+    def __init__(self, store: RunStore, renderer: ChartRenderer, host: HistoryCallbacks) -> None:
         super().__init__()
         self._store = store
         self._renderer = renderer
         self._host = host
         self._rows: tuple[RunRow, ...] = ()
         self._marked: list[str] = []
-        self._opened: set[str] = set()
-        self._order = Order()
+        self._expanded_series: set[str] = set()
+        self._order = SortOrder()
         self._filter = ""
-        self._reported: tuple[str, ...] = ()
+        self._reported_problems: tuple[str, ...] = ()
         self.table = RunTable(id="runs")
-        self._read = False
+        self._has_loaded = False
 
     def compose(self) -> ComposeResult:
         with Vertical(id="runs-box"):
@@ -85,30 +85,30 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
     # -- reading --------------------------------------------------------------------------------------------------
 
     def reload(self) -> None:
-        self._do(self._reload(), "read")
+        self._run_guarded(self._reload(), "read")
 
     async def _reload(self) -> None:
-        found_now = await on_thread(lambda: reading.listing(self._store), "saved runs")
-        self._rows, self._read = found_now.rows, True
+        found_now = await on_thread(lambda: reading.list_runs(self._store), "saved runs")
+        self._rows, self._has_loaded = found_now.rows, True
         known = {row.id for row in self._rows}
         self._marked = [id_ for id_ in self._marked if id_ in known]
-        self._show(however_far=True)
+        self._show(follow_far=True)
         for problem in found_now.problems:
-            if problem not in self._reported:
-                self._host.say(problem, "warning")
-        self._reported = found_now.problems
+            if problem not in self._reported_problems:
+                self._host.toast(problem, "warning")
+        self._reported_problems = found_now.problems
 
-    def _do(self, work: Awaitable[None], group: str) -> None:
+    def _run_guarded(self, work: Awaitable[None], group: str) -> None:
         """Run ``work`` in a Textual worker, and show any error as a toast."""
 
         async def guarded() -> None:
             try:
                 await work
             except UsageError as error:
-                self._host.say(str(error), "error")
+                self._host.toast(str(error), "error")
             except Exception as error:
                 # only this piece of work fails: the screen and any run continue
-                self._host.say(f"That failed: {type(error).__name__}: {error}", "error")
+                self._host.toast(f"That failed: {type(error).__name__}: {error}", "error")
             finally:
                 self._show_keys()
 
@@ -116,46 +116,46 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def _may_read(self) -> bool:
         """Return whether the load allows reading saved runs now; if not, show why."""
-        reason = self._host.why_not_now()
+        reason = self._host.why_unreadable()
         if reason is not None:
-            self._host.say(reason, "warning")
+            self._host.toast(reason, "warning")
         return reason is None
 
     # -- showing --------------------------------------------------------------------------------------------------
 
-    def _show(self, *, however_far: bool = False, cursor: str | None = None) -> None:
-        shown = with_steps_folded(self._order.sorted(found(self._rows, self._filter)), self._opened)
+    def _show(self, *, follow_far: bool = False, cursor: str | None = None) -> None:
+        shown = with_steps_folded(self._order.sorted(filter_rows(self._rows, self._filter)), self._expanded_series)
         keep = cursor or (row.id if (row := self.table.at_cursor) is not None else None)
-        self.table.show(shown, tuple(self._marked), self._order, keep, however_far=however_far)
+        self.table.show(shown, tuple(self._marked), self._order, keep, follow_far=follow_far)
         empty = self.query_one("#runs-empty", Static)
         empty.display = not shown
         self.table.display = bool(shown)
         if shown and self.focused is None:  # a table that was hidden has lost the focus
             self.table.focus()
         empty.update(Content(self._why_empty()))
-        self._frame()
-        self._about()
+        self._update_border()
+        self._update_details()
         self._show_keys()
 
     def _why_empty(self) -> str:
-        if not self._read:
+        if not self._has_loaded:
             return "reading the runs …"
         if self._rows:
             return f"no run with {clean(self._filter, 60)!r}; esc shows all {len(self._rows):,}"
         return f"no saved runs in {clean(str(self._store.output_dir), 200)} yet"
 
-    def _frame(self) -> None:
-        box, whole, seen = self.query_one("#runs-box"), len(self._rows), len(found(self._rows, self._filter))
+    def _update_border(self) -> None:
+        box, whole, seen = self.query_one("#runs-box"), len(self._rows), len(filter_rows(self._rows, self._filter))
         if whole == seen:
             whole = seen = sum(row.series is None for row in self.table.shown)
         count = f"{whole:,}" if whole == seen else f"{seen:,} of {whole:,}"
         marked = f" · {len(self._marked)} marked" if self._marked else ""
         box.border_title = Content(f"runs · {count}{marked}")
-        box.border_subtitle = Content(self._order.words)
+        box.border_subtitle = Content(self._order.description)
 
-    def _about(self) -> None:
+    def _update_details(self) -> None:
         row = self.table.at_cursor
-        self.query_one("#runs-about", Static).update(Content("" if row is None else about(row)))
+        self.query_one("#runs-about", Static).update(Content("" if row is None else details_line(row)))
 
     def _show_keys(self) -> None:
         if self.is_attached:
@@ -164,7 +164,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             )
 
     def on_data_table_row_highlighted(self, event: DataTable.RowHighlighted) -> None:
-        self._about()
+        self._update_details()
 
     def on_data_table_row_selected(self, event: DataTable.RowSelected) -> None:
         event.stop()
@@ -188,7 +188,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
     def _stored(self, row: RunRow) -> StoredRun | None:
         """Return the row's saved run or, if it is unreadable, show a toast and return None."""
         if row.manifest is None:
-            self._host.say(row.damage or f"{row.id} can't be read", "error")
+            self._host.toast(row.damage or f"{row.id} can't be read", "error")
             return None
         return StoredRun(row.manifest, self._store.folder / row.id)
 
@@ -199,11 +199,11 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             return
 
         async def work() -> None:
-            run = await on_thread(lambda: reading.opened(stored), "saved run")
-            doing = Doing(self._report, self._host.replay)
+            run = await on_thread(lambda: reading.load_run(stored), "saved run")
+            doing = SavedRunActions(self._write_report, self._host.replay)
             self.app.push_screen(dialog_for(run, self._renderer, doing))
 
-        self._do(work(), "open")
+        self._run_guarded(work(), "open")
 
     def action_steps(self, show: bool | None = None) -> None:
         """Show or hide the steps of the series under the cursor; None toggles."""
@@ -211,9 +211,9 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         if row is None or not (row.steps or row.series):
             return
         series = row.series.id if row.series else row.id
-        is_open = series not in self._opened if show is None else show
-        self._opened = self._opened | {series} if is_open else self._opened - {series}
-        self._show(however_far=True, cursor=row.id if is_open else series)
+        is_open = series not in self._expanded_series if show is None else show
+        self._expanded_series = self._expanded_series | {series} if is_open else self._expanded_series - {series}
+        self._show(follow_far=True, cursor=row.id if is_open else series)
 
     def action_check(self) -> None:
         row = self.table.at_cursor
@@ -225,7 +225,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             checked = await on_thread(lambda: check_saved(self._store, stored), "check run")
             self.app.push_screen(CheckDialog(checked, self._renderer))
 
-        self._do(work(), "open")
+        self._run_guarded(work(), "open")
 
     def action_mark(self) -> None:
         row = self.table.at_cursor
@@ -237,7 +237,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             self._marked.append(row.id)
         self.table.mark(tuple(self._marked))
         self.table.action_cursor_down()
-        self._frame()
+        self._update_border()
 
     def action_compare(self) -> None:
         chosen = [row for row in self._rows if row.id in self._marked]
@@ -246,7 +246,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             chosen.append(cursor)
         if len(chosen) != 2:
             many = f"{len(chosen)} runs are marked" if len(chosen) > 2 else "space marks a run"
-            self._host.say(f"Two runs are compared: {many}.", "warning")
+            self._host.toast(f"Two runs are compared: {many}.", "warning")
             return
         pair = [self._stored(row) for row in sorted(chosen, key=lambda row: row.started)]
         before, after = pair
@@ -254,11 +254,11 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             return
 
         async def work() -> None:
-            compared = await on_thread(lambda: reading.compared(self._store, before, after), "compare runs")
-            report = partial(self._report, comparison=compared.comparison)
+            compared = await on_thread(lambda: reading.load_comparison(self._store, before, after), "compare runs")
+            report = partial(self._write_report, comparison=compared.comparison)
             self.app.push_screen(ComparisonDialog(compared, self._renderer, report))
 
-        self._do(work(), "compare")
+        self._run_guarded(work(), "compare")
 
     def action_label(self) -> None:
         row = self.table.at_cursor
@@ -266,12 +266,12 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         if stored is None:
             return
         if stored.manifest.newer:  # fields that this version does not know would be lost
-            self._host.say("A newer version of this program wrote the run: only that can label it.", "warning")
+            self._host.toast("A newer version of this program wrote the run: only that can label it.", "warning")
             return
 
         def on_chosen(text: str | None) -> None:
             if text is not None and text != stored.manifest.label:
-                self._do(self._change(lambda: self._store.label(stored.id, text)), "change")
+                self._run_guarded(self._change_and_reload(lambda: self._store.label(stored.id, text)), "change")
 
         self.app.push_screen(LabelDialog(stored.id, stored.manifest.label), on_chosen)
 
@@ -283,11 +283,11 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
         def on_chosen(sure: bool | None) -> None:
             if sure:
-                self._do(self._change(lambda: self._store.remove(ids)), "change")
+                self._run_guarded(self._change_and_reload(lambda: self._store.remove(ids)), "change")
 
-        self.app.push_screen(removal(chosen, self._rows), on_chosen)
+        self.app.push_screen(delete_confirmation(chosen, self._rows), on_chosen)
 
-    async def _change(self, change: Callable[[], object]) -> None:
+    async def _change_and_reload(self, change: Callable[[], object]) -> None:
         try:
             await on_thread(change, "saved runs")
         finally:
@@ -297,17 +297,17 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         stored = [self._stored(row) for row in reversed(self._chosen())]
         runs = tuple(run for run in stored if run is not None)
         if runs and len(runs) == len(stored):
-            self._report(runs)
+            self._write_report(runs)
 
-    def _report(self, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> None:
+    def _write_report(self, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> None:
         if not self._may_read():
             return
 
         async def work() -> None:
-            path = await on_thread(lambda: reading.report(self._store, runs, comparison), "report")
-            self._host.say(f"Report written: {path}", "information")
+            path = await on_thread(lambda: reading.save_report(self._store, runs, comparison), "report")
+            self._host.toast(f"Report written: {path}", "information")
 
-        self._do(work(), "report")
+        self._run_guarded(work(), "report")
 
     def action_replay(self) -> None:
         row = self.table.at_cursor
@@ -340,9 +340,9 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._sort(self._order.by(following))
 
     def action_reverse(self) -> None:
-        self._sort(Order(self._order.title, not self._order.reverse))
+        self._sort(SortOrder(self._order.title, not self._order.reverse))
 
-    def _sort(self, order: Order) -> None:
+    def _sort(self, order: SortOrder) -> None:
         self._order = order
         self._show()
 

@@ -10,14 +10,14 @@ from enum import StrEnum
 from rich.cells import cell_len
 
 from confman_tui.results.store.families import folded_steps, step_value, steps_text
-from confman_tui.results.store.listing import FIGURES
+from confman_tui.results.store.listing import METRIC_COLUMNS
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.verdict import STOPPED_IN_WARMUP, State, label_of
 from confman_tui.tui import numbers
 from confman_tui.tui.text import clean, fit
 
 
-class Mood(StrEnum):
+class RunMarker(StrEnum):
     """The glyph that shows how a saved run ended."""
 
     GOOD = "✓"
@@ -36,8 +36,8 @@ class Mood(StrEnum):
     """Written by a newer version of the program."""
 
 
-_BROKEN = ("invalid", "no success", "writes wrong", "failed")
-_DOUBTFUL = ("generator-bound", "not judged")
+_FAILED_VERDICTS = ("invalid", "no success", "writes wrong", "failed")
+_WARNING_VERDICTS = ("generator-bound", "not judged")
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +49,7 @@ class RunRow:
     """None: the folder is damaged."""
     damage: str = ""
     """A sentence that says why the folder can't be read."""
-    under_way: bool = False
+    in_progress: bool = False
     steps: int = 0
     """For a series, the number of steps that the row expands into."""
     is_open: bool = False
@@ -62,71 +62,73 @@ class RunRow:
         return self.manifest.started if self.manifest is not None else float("-inf")
 
     @property
-    def mood(self) -> Mood:
+    def marker(self) -> RunMarker:
         manifest = self.manifest
         if manifest is None:
-            return Mood.DAMAGED
+            return RunMarker.DAMAGED
         if manifest.newer:
-            return Mood.NEWER
+            return RunMarker.NEWER
         if not manifest.complete:
-            return Mood.PART
-        return verdict_mood(manifest)
+            return RunMarker.PART
+        return verdict_marker(manifest)
 
     @property
     def verdict(self) -> str:
         """The run's outcome in a few words."""
-        words: dict[Mood, str] = {
-            Mood.DAMAGED: "damaged",
-            Mood.NEWER: "newer version",
-            Mood.OVER_LIMIT: State.OVER_LIMIT,
-            Mood.PART: "in progress" if self.under_way else "aborted",
+        words: dict[RunMarker, str] = {
+            RunMarker.DAMAGED: "damaged",
+            RunMarker.NEWER: "newer version",
+            RunMarker.OVER_LIMIT: State.OVER_LIMIT,
+            RunMarker.PART: "in progress" if self.in_progress else "aborted",
         }
-        said = words.get(self.mood)
+        said = words.get(self.marker)
         if said is None and self.manifest is not None:
             # the glyph says the state where the reason needs the room
-            said = "passed" if self.mood is Mood.GOOD else clean(label_of(self.manifest.figures.verdict), 80)
+            said = "passed" if self.marker is RunMarker.GOOD else clean(label_of(self.manifest.figures.verdict), 80)
         return said or ""
 
 
-def verdict_mood(manifest: Manifest) -> Mood:
+def verdict_marker(manifest: Manifest) -> RunMarker:
     figures = manifest.figures
     if figures.state:
-        marked = Mood.STOPPED if manifest.stopped_early else Mood.DOUBTFUL
-        moods = {"passed": Mood.GOOD, "failed": Mood.BROKEN, "marked": marked}
-        moods[State.OVER_LIMIT] = Mood.OVER_LIMIT
-        return moods.get(figures.state, Mood.STOPPED if figures.verdict == STOPPED_IN_WARMUP else Mood.DOUBTFUL)
-    if figures.lost or figures.verdict in _BROKEN or (figures.requests and figures.failed == figures.requests):
-        return Mood.BROKEN
-    if figures.verdict in _DOUBTFUL:
-        return Mood.DOUBTFUL
-    return Mood.STOPPED if manifest.stopped_early else Mood.GOOD
+        marked = RunMarker.STOPPED if manifest.stopped_early else RunMarker.DOUBTFUL
+        moods = {"passed": RunMarker.GOOD, "failed": RunMarker.BROKEN, "marked": marked}
+        moods[State.OVER_LIMIT] = RunMarker.OVER_LIMIT
+        return moods.get(
+            figures.state, RunMarker.STOPPED if figures.verdict == STOPPED_IN_WARMUP else RunMarker.DOUBTFUL
+        )
+    if figures.lost or figures.verdict in _FAILED_VERDICTS or (figures.requests and figures.failed == figures.requests):
+        return RunMarker.BROKEN
+    if figures.verdict in _WARNING_VERDICTS:
+        return RunMarker.DOUBTFUL
+    return RunMarker.STOPPED if manifest.stopped_early else RunMarker.GOOD
 
 
 @dataclass(frozen=True, slots=True)
-class Column:
+class RunColumn:
     """One column of the table. The highest rank is dropped first when the table is too narrow."""
 
     title: str
     width: int
     rank: int
     text: Callable[[RunRow, int], str]
-    order: Callable[[RunRow], float | str]
+    sort_key: Callable[[RunRow], float | str]
     """Returns `_NO_VALUE` or an empty string if the value is unknown."""
     left: bool = False
-    up: bool = False
+    ascending: bool = False
 
 
-_NEVER = float("-inf")
+_NO_VALUE = float("-inf")
 
 
-_WHEN = {19: "%Y-%m-%d %H:%M:%S", 14: "%m-%d %H:%M:%S", 0: "%m-%d %H:%M"}
+_TIME_FORMATS_BY_WIDTH = {19: "%Y-%m-%d %H:%M:%S", 14: "%m-%d %H:%M:%S", 0: "%m-%d %H:%M"}
 
 
 def _when(row: RunRow, width: int) -> str:
     if row.manifest is None:
         return numbers.NOTHING
     moment = datetime.fromtimestamp(row.manifest.started)
-    form = next(form for cells, form in _WHEN.items() if width >= cells)
+    form = next(form for cells, form in _TIME_FORMATS_BY_WIDTH.items() if width >= cells)
     return f"{moment:{form}}"
 
 
@@ -153,43 +155,43 @@ def _name(row: RunRow, width: int) -> str:
 
 
 def _verdict(row: RunRow, width: int) -> str:
-    return fit("over limit" if row.mood is Mood.OVER_LIMIT and width < len(row.verdict) else row.verdict, width)
+    return fit("over limit" if row.marker is RunMarker.OVER_LIMIT and width < len(row.verdict) else row.verdict, width)
 
 
-def _figure(title: str, width: int, rank: int) -> Column:
-    field, written = FIGURES[title]
+def _metric_column(title: str, width: int, rank: int) -> RunColumn:
+    field, written = METRIC_COLUMNS[title]
 
     def order(row: RunRow) -> float:
         known = getattr(row.manifest.figures, field) if row.manifest is not None else None
-        return _NEVER if known is None else float(known)
+        return _NO_VALUE if known is None else float(known)
 
     def text(row: RunRow, _: int) -> str:
         return written(getattr(row.manifest.figures, field)) if row.manifest is not None else ""
 
-    return Column(title, width, rank, text, order)
+    return RunColumn(title, width, rank, text, order)
 
 
 MARK_WIDTH = 3
-COLUMNS: tuple[Column, ...] = (
-    Column("when", 19, 0, _when, lambda row: row.started, left=True),
-    Column("label", 18, 8, _label, lambda row: _label(row, 200).casefold(), left=True, up=True),
-    Column("scenario", 26, 1, _name, lambda row: _name(replace(row, steps=0), 80), left=True, up=True),
-    Column("cluster", 15, 9, _cluster, lambda row: _cluster(row, 200), left=True, up=True),
-    *(_figure("req/s", 7, 1), _figure("p99 ms", 7, 2), _figure("failed", 7, 4)),
-    *(_figure("elections", 9, 7), _figure("downtime", 9, 6), _figure("lost", 5, 3)),
-    Column("verdict", 22, 5, _verdict, lambda row: row.verdict, left=True, up=True),
+COLUMNS: tuple[RunColumn, ...] = (
+    RunColumn("when", 19, 0, _when, lambda row: row.started, left=True),
+    RunColumn("label", 18, 8, _label, lambda row: _label(row, 200).casefold(), left=True, ascending=True),
+    RunColumn("scenario", 26, 1, _name, lambda row: _name(replace(row, steps=0), 80), left=True, ascending=True),
+    RunColumn("cluster", 15, 9, _cluster, lambda row: _cluster(row, 200), left=True, ascending=True),
+    *(_metric_column("req/s", 7, 1), _metric_column("p99 ms", 7, 2), _metric_column("failed", 7, 4)),
+    *(_metric_column("elections", 9, 7), _metric_column("downtime", 9, 6), _metric_column("lost", 5, 3)),
+    RunColumn("verdict", 22, 5, _verdict, lambda row: row.verdict, left=True, ascending=True),
 )
 BY_TITLE = {column.title: column for column in COLUMNS}
-_TEXTS = ("label", "verdict", "scenario", "cluster")
-_NARROW = {"when": 11, "label": 10, "scenario": 15, "cluster": 8, "verdict": 12}
+_TEXT_COLUMNS = ("label", "verdict", "scenario", "cluster")
+_MIN_WIDTHS = {"when": 11, "label": 10, "scenario": 15, "cluster": 8, "verdict": 12}
 """A column is dropped rather than made narrower than this."""
 
 
-def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[Column, int]]:
+def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn, int]]:
     """Return the columns that fit, with their widths. Texts are shortened first, then columns dropped; spare room goes
     to the text columns, as far as ``rows`` need it."""
     widths = {column.title: column.width for column in COLUMNS}
-    for title in _TEXTS if rows else ():
+    for title in _TEXT_COLUMNS if rows else ():
         column = BY_TITLE[title]
         widths[title] = max(len(title) + 1, *(cell_len(column.text(row, column.width)) for row in rows))
     full = dict(widths)
@@ -198,11 +200,11 @@ def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[Column, i
         return MARK_WIDTH + sum(cells + 1 for cells in widths.values())
 
     if needed() > width:
-        widths.update({title: min(cells, full[title]) for title, cells in _NARROW.items()})
+        widths.update({title: min(cells, full[title]) for title, cells in _MIN_WIDTHS.items()})
     while len(widths) > 1 and needed() > width:
         del widths[max(widths, key=lambda title: BY_TITLE[title].rank)]
     spare = width - needed()
-    for title, cells in (*((title, full[title]) for title in _TEXTS), ("when", 14), ("when", full["when"])):
+    for title, cells in (*((title, full[title]) for title in _TEXT_COLUMNS), ("when", 14), ("when", full["when"])):
         more = min(max(cells - widths.get(title, cells), 0), max(spare, 0))
         if title == "when" and widths[title] + more < cells:
             more = 0  # part of a time would be useless
@@ -215,39 +217,39 @@ def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[Column, i
 
 
 @dataclass(frozen=True, slots=True)
-class Order:
+class SortOrder:
     """The column by which the table is sorted, and the direction."""
 
     title: str = "when"
     reverse: bool = True
     """Whether the greatest value comes first."""
 
-    def by(self, title: str) -> Order:
+    def by(self, title: str) -> SortOrder:
         """Return the order by this column, reversed if the table is already sorted by it."""
         if title == self.title:
-            return Order(title, not self.reverse)
-        return Order(title, not BY_TITLE[title].up)
+            return SortOrder(title, not self.reverse)
+        return SortOrder(title, not BY_TITLE[title].ascending)
 
     def sorted(self, rows: Sequence[RunRow]) -> list[RunRow]:
         """Return the rows in this order, ties newest first, and rows without a value last."""
-        order = BY_TITLE[self.title].order
+        order = BY_TITLE[self.title].sort_key
         newest = sorted(rows, key=lambda row: row.started, reverse=True)
-        known = [row for row in newest if order(row) not in (_NEVER, "")]
-        return sorted(known, key=order, reverse=self.reverse) + [row for row in newest if order(row) in (_NEVER, "")]
+        known = [row for row in newest if order(row) not in (_NO_VALUE, "")]
+        return sorted(known, key=order, reverse=self.reverse) + [row for row in newest if order(row) in (_NO_VALUE, "")]
 
     @property
-    def words(self) -> str:
+    def description(self) -> str:
         if self.title == "when":
             return "newest first" if self.reverse else "oldest first"
-        text = BY_TITLE[self.title].up
+        text = BY_TITLE[self.title].ascending
         ways = ("z to a", "a to z") if text else ("descending", "ascending")
         return f"by {self.title}, {ways[0] if self.reverse else ways[1]}"
 
 
-def found(rows: Sequence[RunRow], text: str) -> list[RunRow]:
+def filter_rows(rows: Sequence[RunRow], text: str) -> list[RunRow]:
     """Return the rows that contain every word of ``text`` in their ID, label, scenario, verdict or metadata."""
     words = text.casefold().split()
-    return [row for row in rows if all(word in _searched(row) for word in words)] if words else list(rows)
+    return [row for row in rows if all(word in _search_text(row) for word in words)] if words else list(rows)
 
 
 def with_steps_folded(rows: Sequence[RunRow], opened: Collection[str]) -> list[RunRow]:
@@ -262,7 +264,7 @@ def with_steps_folded(rows: Sequence[RunRow], opened: Collection[str]) -> list[R
     return shown
 
 
-def _searched(row: RunRow) -> str:
+def _search_text(row: RunRow) -> str:
     run = row.manifest
     texts = [row.id, row.verdict, row.damage]
     if run is not None:
@@ -271,7 +273,7 @@ def _searched(row: RunRow) -> str:
     return " ".join(texts).casefold()
 
 
-def about(row: RunRow) -> str:
+def details_line(row: RunRow) -> str:
     """Return one line with the details of a run that have no column."""
     run = row.manifest
     if run is None:
@@ -287,7 +289,7 @@ def about(row: RunRow) -> str:
     users = "" if run.users is None else "1 user" if run.users == 1 else f"{run.users:,} users"
     said += [run.kind if run.kind != "scenario" else "", users, f"tier {run.tier}" if run.tier else ""]
     if run.rate is not None:
-        said.append(f"at {numbers.asked(run.rate)}")
+        said.append(f"at {numbers.format_target_rate(run.rate)}")
     if run.duration_s is not None:
         said.append(f"{run.duration_s:.1f} s")
     if run.repeats > 1:

@@ -17,7 +17,7 @@ from textual.events import Resize
 from textual.widgets import Static
 
 from confman_tui.clients.node_names import short_names
-from confman_tui.results.account import Account
+from confman_tui.results.account import RunTimeline
 from confman_tui.results.store import listing
 from confman_tui.results.store.loader import OpenedRun
 from confman_tui.results.store.manifest import Manifest
@@ -29,7 +29,7 @@ from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card
-from confman_tui.tui.kept_runs.course import Course, course
+from confman_tui.tui.kept_runs.course import GraphData, load_graph_data
 from confman_tui.tui.node_names import display_names
 from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.rows import DRILL, Row
@@ -37,19 +37,19 @@ from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.screens.rounds import RoundsDialog
 from confman_tui.tui.screens.series_curves import SeriesDialog
-from confman_tui.tui.screens.sheet import Block, said
-from confman_tui.tui.state import UiState, initial
+from confman_tui.tui.screens.sheet import Block, text_block
+from confman_tui.tui.state import UiState, initial_state
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.graph import LatencyGraph, ThroughputGraph
 from confman_tui.tui.widgets.stream_graphs import LeaseGraph, WatchGraph
 from confman_tui.tui.widgets.timeline import ClusterTimeline
 
-MOST_CARDS = 20
+MAX_ELECTION_CARDS = 20
 """A watch's dialog shows only the latest elections; its report has all."""
 
 
 @dataclass(frozen=True, slots=True)
-class Doing:
+class SavedRunActions:
     """The callbacks that write a report of saved runs and replay a run."""
 
     report: Callable[[tuple[StoredRun, ...]], None]
@@ -63,18 +63,18 @@ class OpenedDialog(Dialog[None]):
         Binding("o", "report", "Report", show=False),
         Binding("p", "replay", "Replay", show=False),
     ]
-    kept: OpenedRun
-    doing: Doing
+    saved_run: OpenedRun
+    run_actions: SavedRunActions
 
     @property
-    def reading_keys(self) -> str:
+    def border_keys(self) -> str:
         return "p replay · o report · ↑ ↓ · c copy · esc close"
 
     def action_report(self) -> None:
-        self.doing.report((self.kept.stored,))
+        self.run_actions.report((self.saved_run.stored,))
 
     def action_replay(self) -> None:
-        self.doing.replay(self.kept.stored)
+        self.run_actions.replay(self.saved_run.stored)
 
 
 class OpenedScenario(DetailsDialog, OpenedDialog):
@@ -85,13 +85,13 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         Binding("minus", "zoom(False)", "Zoom out", show=False),
     ]
 
-    def __init__(self, run: OpenedRun, renderer: ChartRenderer, doing: Doing) -> None:
+    def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
         manifest = run.stored.manifest
         names = {node: clean(name, 40) for node, name in short_names(manifest.cluster.nodes).items()}
         super().__init__(row_of(run), names, renderer)
-        self.kept, self.doing = run, doing
+        self.saved_run, self.run_actions = run, actions
         self._window = TimeWindow()
-        self.course: Course | None = None
+        self.course: GraphData | None = None
         self._stop = Stop()
         self._timeline = ClusterTimeline(self._window, writes=manifest.kind != "watch", id="kept-timeline")
         self._graphs = (
@@ -102,7 +102,7 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         for graph in self._stream_graphs:
             graph.display = False
 
-    def above(self) -> ComposeResult:
+    def compose_above_metrics(self) -> ComposeResult:
         yield Static(id="kept-head", markup=False)
         yield self._timeline
         yield Container(*self._graphs, id="kept-graphs")
@@ -110,9 +110,9 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
 
     def on_mount(self) -> None:
         # (Textual also calls the handlers of the base classes)
-        self.query_one(Box).border_title = Content(title_of(self.kept.stored.manifest))
-        self._report()
-        self.run_worker(self._read(), group="course", exclusive=True, exit_on_error=False)
+        self.query_one(Box).border_title = Content(title_of(self.saved_run.stored.manifest))
+        self._show_problems()
+        self.run_worker(self._load_graphs(), group="course", exclusive=True, exit_on_error=False)
 
     def on_resize(self, event: Resize) -> None:
         self.call_after_refresh(self._draw)
@@ -127,28 +127,32 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         if self._window.zoom_in() if closer else self._window.zoom_out():
             self._draw()
 
-    def stamp(self) -> object:
+    def content_version(self) -> object:
         return self.course is None
 
     def columns(self) -> tuple[list[Block], list[Block]]:
-        stored = self.kept.stored
-        if self.kept.result is None:
-            return [said((f"No results: {listing.state_of(stored.manifest)}", "warn"))], [listing.kept_table(stored)]
+        stored = self.saved_run.stored
+        if self.saved_run.result is None:
+            return [text_block((f"No results: {listing.state_of(stored.manifest)}", "warn"))], [
+                listing.run_details_table(stored)
+            ]
         left, right = super().columns()
-        return left, [*right, listing.kept_table(stored)]
+        return left, [*right, listing.run_details_table(stored)]
 
-    async def _read(self) -> None:
-        found = await on_thread(lambda: course(self.kept.stored, self.kept.result, self._stop), "saved run")
+    async def _load_graphs(self) -> None:
+        found = await on_thread(
+            lambda: load_graph_data(self.saved_run.stored, self.saved_run.result, self._stop), "saved run"
+        )
         self.course = found
         if (health := found.history.assessments.latest) is not None:
             self._names = display_names(found.history.nodes, health)
         if found.span is not None:
-            self._window.fit(self.kept.stored.manifest.scenario, *found.span)
-        self._report()
+            self._window.fit(self.saved_run.stored.manifest.scenario, *found.span)
+        self._show_problems()
         self._draw()
 
-    def _report(self) -> None:
-        problems = list(self.kept.problems)
+    def _show_problems(self) -> None:
+        problems = list(self.saved_run.problems)
         if self.course is not None and self.course.problem:
             problems.append(self.course.problem)
         head = self.query_one("#kept-head", Static)
@@ -167,7 +171,7 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         for stream_graph, is_there in zip(self._stream_graphs, found.history.streaming, strict=True):
             stream_graph.display = is_there
         for graph in (*self._graphs, *self._stream_graphs):
-            graph.show(graph.over(axis, found.history, dict(self._names)))
+            graph.show(graph.builder_for(axis, found.history, dict(self._names)))
 
 
 class OpenedWatch(OpenedScenario):
@@ -178,46 +182,46 @@ class OpenedWatch(OpenedScenario):
             graph.display = False
 
     def show(self) -> None:
-        stored = self.kept.stored
-        account = self.course.history.account if self.course is not None else Account()
+        stored = self.saved_run.stored
+        account = self.course.history.account if self.course is not None else RunTimeline()
         words, manifest = listing.state_of(stored.manifest), stored.manifest
         if (view := account.watched.view) is not None:
             words += f" · {watch_headline(account.watched, manifest.ended or view.at)}"
         record = account.watched.health
         members = members_table(record.latest, "Members at the end") if record.latest is not None else NO_TABLE
-        self.write("verdict", said((words, "plain")), members, seen_findings_table(record))
-        self.write("figures", *(partial(card, one, self._names) for one in account.elections[-MOST_CARDS:]))
-        self.write("rest", listing.kept_table(stored))
+        self.write("verdict", text_block((words, "plain")), members, seen_findings_table(record))
+        self.write("figures", *(partial(card, one, self._names) for one in account.elections[-MAX_ELECTION_CARDS:]))
+        self.write("rest", listing.run_details_table(stored))
 
 
 class OpenedDrill(RoundsDialog, OpenedDialog):
     """The dialog of a saved drill."""
 
-    def __init__(self, run: OpenedRun, renderer: ChartRenderer, doing: Doing) -> None:
+    def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
         assert run.drill is not None
-        state = state_of(run)
+        state = initial_state_of(run)
         state.drill_rounds, state.drill_ended = run.drill.rounds, run.drill
         super().__init__(state, renderer)
-        self.kept, self.doing = run, doing
+        self.saved_run, self.run_actions = run, actions
 
 
 class OpenedSeries(SeriesDialog, OpenedDialog):
     """The dialog of a saved series or sweep."""
 
-    def __init__(self, run: OpenedRun, renderer: ChartRenderer, doing: Doing) -> None:
+    def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
         assert run.series is not None
-        state = state_of(run)
+        state = initial_state_of(run)
         state.series = run.series
         super().__init__(state, renderer)
-        self.kept, self.doing = run, doing
+        self.saved_run, self.run_actions = run, actions
 
 
-def dialog_for(run: OpenedRun, renderer: ChartRenderer, doing: Doing) -> OpenedDialog:
+def dialog_for(run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> OpenedDialog:
     if run.drill is not None:
-        return OpenedDrill(run, renderer, doing)
+        return OpenedDrill(run, renderer, actions)
     if run.series is not None:
-        return OpenedSeries(run, renderer, doing)
-    return (OpenedWatch if run.stored.manifest.kind == "watch" else OpenedScenario)(run, renderer, doing)
+        return OpenedSeries(run, renderer, actions)
+    return (OpenedWatch if run.stored.manifest.kind == "watch" else OpenedScenario)(run, renderer, actions)
 
 
 def title_of(run: Manifest) -> str:
@@ -226,8 +230,8 @@ def title_of(run: Manifest) -> str:
     return clean(f"{run.scenario or run.kind} · {when}{label}", 100)
 
 
-def state_of(run: OpenedRun) -> UiState:
-    state = initial(CATALOGUE)
+def initial_state_of(run: OpenedRun) -> UiState:
+    state = initial_state(CATALOGUE)
     state.names = {node: clean(name, 40) for node, name in short_names(run.stored.manifest.cluster.nodes).items()}
     return state
 

@@ -10,12 +10,12 @@ from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.store.loader import OpenedRun, open_run
-from confman_tui.results.store.run_store import RunStore, StoredRun, is_under_way
+from confman_tui.results.store.run_store import RunStore, StoredRun, is_in_progress
 from confman_tui.tui.kept_runs.listing import RunRow
 
 
 @dataclass(frozen=True, slots=True)
-class Listing:
+class SavedRunList:
     """The table rows of all saved runs."""
 
     rows: tuple[RunRow, ...]
@@ -33,33 +33,35 @@ class ComparedRuns:
     """The two runs that the user marked, the older first."""
 
 
-def listing(store: RunStore) -> Listing:
+def list_runs(store: RunStore) -> SavedRunList:
     """Return all saved runs. Raises `ResultsError` if their folder can't be read."""
     if not store.output_dir.exists():
-        return Listing(())  # no run was saved yet
+        return SavedRunList(())  # no run was saved yet
     manifests = store.runs()
-    rows = [RunRow(one.id, one, under_way=not one.complete and is_under_way(one)) for one in manifests]
+    rows = [RunRow(one.id, one, in_progress=not one.complete and is_in_progress(one)) for one in manifests]
     rows += [RunRow(id, None, problem) for id, problem in store.damaged.items()]
-    return Listing(tuple(rows), tuple(problem for problem in store.problems if problem not in store.damaged.values()))
+    return SavedRunList(
+        tuple(rows), tuple(problem for problem in store.problems if problem not in store.damaged.values())
+    )
 
 
-def opened(stored: StoredRun) -> OpenedRun:
+def load_run(stored: StoredRun) -> OpenedRun:
     """Load a run's results. Unreadable files are listed as problems, and the rest is returned."""
     run = open_run(stored)
     outcome = run.result.outcome if run.result else None
     # decoded here, which also caches it for the graph
-    if outcome and outcome.max_us and outcome.histogram and not Latencies.read(outcome.histogram, "bar").slots:
+    if outcome and outcome.max_us and outcome.histogram and not Latencies.read(outcome.histogram, "bar").buckets:
         run.problems += ("the histogram of its latencies is damaged, and left out",)
     return run
 
 
-def compared(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
+def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
     """Compare two runs, comparable or not. Runs with the same label or of the same ``--repeat`` count as repeats.
     Raises `UsageError` for a drill against a scenario, the same run twice or a run without results, and `ResultsError`
     for damaged files."""
     before, after = _repeats(store, old, new), _repeats(store, new, old)
     comparison = compare_runs(before, after, anyway=True)
-    earlier, later = (tuple(opened(run) for run in side) for side in (before, after))
+    earlier, later = (tuple(load_run(run) for run in side) for side in (before, after))
     return ComparedRuns(comparison, earlier, later, (old, new))
 
 
@@ -74,13 +76,13 @@ def _repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredR
             if (one.manifest.kind, one.manifest.scenario, one.manifest.tier) == alike and one.manifest.complete
         ]
     elif mine.group and mine.group != theirs.group:
-        same = list(store.together(run))
+        same = list(store.repeats(run))
     else:
         same = []
     return tuple(same) if any(one.id == run.id for one in same) else (run,)
 
 
-def report(store: RunStore, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> Path:
+def save_report(store: RunStore, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> Path:
     """Write a report of the runs, or of their comparison, and return its path. May raise `ResultsError`."""
     # imported here, so that only reports wait for it
     from confman_tui.results.reports.writing import HTML, comparison_page, save, write_report

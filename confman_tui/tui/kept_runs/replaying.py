@@ -13,7 +13,7 @@ from textual.app import App, SuspendNotSupported
 from confman_tui.core.child_process.start import environment
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
 
-_ENDS_WITHIN_S = 2.0
+_TERMINATE_TIMEOUT_S = 2.0
 
 
 def command(run: str, output_dir: Path) -> list[str]:
@@ -21,12 +21,12 @@ def command(run: str, output_dir: Path) -> list[str]:
     return [sys.executable, "-P", "-m", "confman_tui", "replay", run, "--output-dir", str(output_dir)]
 
 
-async def replay(app: App[int], words: Sequence[str]) -> str:
+async def replay(app: App[int], argv: Sequence[str]) -> str:
     """Run the replay on the terminal while the session continues; return why it failed, or an empty string."""
     try:
         # the app writes nothing meanwhile: the terminal belongs to the replay
         with app.batch_update(), app.suspend():
-            code = await _run(words)
+            code = await _run(argv)
     except SuspendNotSupported:
         return "This terminal can't be given to a replay; `confman-tui replay` shows it."
     except OSError as error:
@@ -34,14 +34,14 @@ async def replay(app: App[int], words: Sequence[str]) -> str:
     return "" if code in (EXIT_OK, EXIT_INTERRUPTED) else f"The replay ended with exit code {code}"
 
 
-async def _run(words: Sequence[str]) -> int:
-    process = await asyncio.create_subprocess_exec(*words, env=environment())
+async def _run(argv: Sequence[str]) -> int:
+    process = await asyncio.create_subprocess_exec(*argv, env=environment())
     try:
         return await process.wait()
     finally:
         if process.returncode is None:  # the app is ending
             process.terminate()
             with contextlib.suppress(asyncio.TimeoutError):
-                await asyncio.wait_for(process.wait(), _ENDS_WITHIN_S)
+                await asyncio.wait_for(process.wait(), _TERMINATE_TIMEOUT_S)
             if process.returncode is None:
                 process.kill()

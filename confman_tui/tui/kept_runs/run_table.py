@@ -14,14 +14,14 @@ from textual.events import Resize
 from textual.message import Message
 from textual.widgets import DataTable
 
-from confman_tui.tui.colours import Look
-from confman_tui.tui.kept_runs.listing import MARK_WIDTH, Column, Mood, Order, RunRow, columns_for
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.kept_runs.listing import MARK_WIDTH, RunColumn, RunMarker, RunRow, SortOrder, columns_for
 
 CHUNK = 60
 """Rows added at a time: Textual measures every cell of a new row, which takes a second for two thousand rows."""
 _AHEAD = 20
 """How many rows are added in advance below the cursor or the visible area."""
-_BETWEEN_S = 0.002
+_CHUNK_PAUSE_S = 0.002
 """The pause between two chunks, so that Textual can measure one before the next."""
 MARK = "●"
 _ARROWS = {True: "▼", False: "▲"}
@@ -45,48 +45,50 @@ class RunTable(DataTable[Text]):
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id, cursor_type="row", cell_padding=0, zebra_stripes=False)
-        self._all: Sequence[RunRow] = ()
+        self._all_rows: Sequence[RunRow] = ()
         self._marked: Sequence[str] = ()
-        self._order = Order()
-        self._columns: list[tuple[Column, int]] = []
+        self._order = SortOrder()
+        self._columns: list[tuple[RunColumn, int]] = []
         self._clearing = False
         """Set while the table is rebuilt: Textual scrolls and moves the cursor then."""
 
     @property
     def at_cursor(self) -> RunRow | None:
-        return self._all[self.cursor_row] if 0 <= self.cursor_row < min(self.row_count, len(self._all)) else None
+        return (
+            self._all_rows[self.cursor_row] if 0 <= self.cursor_row < min(self.row_count, len(self._all_rows)) else None
+        )
 
     @property
     def shown(self) -> Sequence[RunRow]:
-        return self._all
+        return self._all_rows
 
     def show(
         self,
         rows: Sequence[RunRow],
         marked: Sequence[str],
-        order: Order,
+        order: SortOrder,
         keep: str | None,
         *,
-        however_far: bool = False,
+        follow_far: bool = False,
     ) -> None:
         """Show these rows, with the cursor on the run ``keep`` if in the first chunk or ``follow_far`` is set."""
-        self._all, self._marked, self._order = rows, marked, order
-        self._lay_out(keep, however_far=however_far)
+        self._all_rows, self._marked, self._order = rows, marked, order
+        self._lay_out(keep, follow_far=follow_far)
 
     def mark(self, marked: Sequence[str]) -> None:
         before, self._marked = set(self._marked), marked
-        look = self._look
+        look = self._theme_styles
         for id_ in before ^ set(marked):
-            index = next((at for at, row in enumerate(self._all[: self.row_count]) if row.id == id_), None)
+            index = next((at for at, row in enumerate(self._all_rows[: self.row_count]) if row.id == id_), None)
             if index is not None:
-                self.update_cell(id_, "mark", self._mark(self._all[index], look))
+                self.update_cell(id_, "mark", self._mark(self._all_rows[index], look))
 
     def on_mount(self) -> None:
-        self.app.theme_changed_signal.subscribe(self, lambda _: self._lay_out(self._kept()))
+        self.app.theme_changed_signal.subscribe(self, lambda _: self._lay_out(self._cursor_run_id()))
 
     def on_resize(self, event: Resize) -> None:
-        if columns_for(self._room, self._all) != self._columns:
-            self._lay_out(self._kept())
+        if columns_for(self._row_width, self._all_rows) != self._columns:
+            self._lay_out(self._cursor_run_id())
 
     def on_data_table_header_selected(self, event: DataTable.HeaderSelected) -> None:
         event.stop()
@@ -102,47 +104,47 @@ class RunTable(DataTable[Text]):
 
     async def action_last(self) -> None:
         """Go to the last row, adding missing rows in chunks so that the TUI stays responsive."""
-        await self._go_to(len(self._all) - 1)
+        await self._go_to(len(self._all_rows) - 1)
 
     async def _go_to(self, place: int) -> None:
         """Add the rows up to index ``place`` and move there, unless the table's rows are replaced meanwhile."""
-        rows = self._all
-        while self._all is rows and self.row_count <= place < len(rows):
-            self._add()
-            await asyncio.sleep(_BETWEEN_S)
-        if self._all is rows:
+        rows = self._all_rows
+        while self._all_rows is rows and self.row_count <= place < len(rows):
+            self._add_chunk()
+            await asyncio.sleep(_CHUNK_PAUSE_S)
+        if self._all_rows is rows:
             self.move_cursor(row=place)
 
     @property
-    def _room(self) -> int:
+    def _row_width(self) -> int:
         return max(self.size.width - self.styles.scrollbar_size_vertical, 1)
 
     @property
-    def _look(self) -> Look:
-        return Look(self.app.current_theme.dark)
+    def _theme_styles(self) -> ThemeStyles:
+        return ThemeStyles(self.app.current_theme.dark)
 
-    def _kept(self) -> str | None:
+    def _cursor_run_id(self) -> str | None:
         row = self.at_cursor
         return row.id if row is not None else None
 
-    def _lay_out(self, keep: str | None, *, however_far: bool = True) -> None:
+    def _lay_out(self, keep: str | None, *, follow_far: bool = True) -> None:
         if not self.is_attached or not self.size.width:
             return
-        self._columns = columns_for(self._room, self._all)
+        self._columns = columns_for(self._row_width, self._all_rows)
         self._clearing = True
         self.clear(columns=True)
         self._clearing = False
         self.add_column(Text(""), width=MARK_WIDTH, key="mark")
         for column, width in self._columns:
             self.add_column(self._title(column, width), width=width + 1, key=column.title)
-        self._add()
-        place = next((at for at, row in enumerate(self._all) if row.id == keep), 0)
+        self._add_chunk()
+        place = next((at for at, row in enumerate(self._all_rows) if row.id == keep), 0)
         if place < self.row_count:
             self.move_cursor(row=place)
-        elif however_far:
+        elif follow_far:
             self.run_worker(self._go_to(place), group="place", exclusive=True, exit_on_error=False)
 
-    def _title(self, column: Column, width: int) -> Text:
+    def _title(self, column: RunColumn, width: int) -> Text:
         words = column.title
         if column.title == self._order.title:
             arrow = _ARROWS[self._order.reverse]
@@ -150,48 +152,48 @@ class RunTable(DataTable[Text]):
         return Text(words.ljust(width) if column.left else words.rjust(width))
 
     def _add_near(self, row: int) -> None:
-        if not self._clearing and self.row_count < len(self._all) and row + _AHEAD >= self.row_count:
-            self._add()
+        if not self._clearing and self.row_count < len(self._all_rows) and row + _AHEAD >= self.row_count:
+            self._add_chunk()
 
-    def _add(self) -> None:
-        look = self._look
-        for row in self._all[self.row_count : self.row_count + CHUNK]:
+    def _add_chunk(self) -> None:
+        look = self._theme_styles
+        for row in self._all_rows[self.row_count : self.row_count + CHUNK]:
             self.add_row(self._mark(row, look), *self._cells(row, look), key=row.id)
 
-    def _mark(self, row: RunRow, look: Look) -> Text:
+    def _mark(self, row: RunRow, look: ThemeStyles) -> Text:
         marked = row.id in self._marked
         mark = (MARK if marked else " ", f"bold {look.accent}")
-        return Text.assemble(mark, (row.mood.value, mood_style(row.mood, look)), end="")
+        return Text.assemble(mark, (row.marker.value, marker_style(row.marker, look)), end="")
 
-    def _cells(self, row: RunRow, look: Look) -> list[Text]:
-        plain = look.text if row.manifest is not None and row.mood is not Mood.PART else look.dim
+    def _cells(self, row: RunRow, look: ThemeStyles) -> list[Text]:
+        plain = look.text if row.manifest is not None and row.marker is not RunMarker.PART else look.dim
         cells = []
         for column, width in self._columns:
             text = column.text(row, width)
             pad = " " * max(width - cell_len(text), 0)
-            style = _style(column.title, row, look) or plain
+            style = _highlight_style(column.title, row, look) or plain
             cells.append(Text(text + pad if column.left else pad + text, style, end=""))
         return cells
 
 
-def mood_style(mood: Mood, look: Look) -> str:
+def marker_style(mood: RunMarker, look: ThemeStyles) -> str:
     colours = {
-        Mood.GOOD: look.good,
-        Mood.BROKEN: f"bold {look.alarm}",
-        Mood.DOUBTFUL: f"bold {look.warn}",
-        Mood.STOPPED: look.warn,
-        Mood.OVER_LIMIT: look.dim,
-        Mood.PART: look.dim,
-        Mood.DAMAGED: f"bold {look.alarm}",
-        Mood.NEWER: f"bold {look.warn}",
+        RunMarker.GOOD: look.good,
+        RunMarker.BROKEN: f"bold {look.alarm}",
+        RunMarker.DOUBTFUL: f"bold {look.warn}",
+        RunMarker.STOPPED: look.warn,
+        RunMarker.OVER_LIMIT: look.dim,
+        RunMarker.PART: look.dim,
+        RunMarker.DAMAGED: f"bold {look.alarm}",
+        RunMarker.NEWER: f"bold {look.warn}",
     }
     return colours[mood]
 
 
-def _style(title: str, row: RunRow, look: Look) -> str:
+def _highlight_style(title: str, row: RunRow, look: ThemeStyles) -> str:
     """Return the style of a cell that should stand out, or an empty string."""
-    if title == "verdict" and row.mood is not Mood.GOOD:
-        return mood_style(row.mood, look)
+    if title == "verdict" and row.marker is not RunMarker.GOOD:
+        return marker_style(row.marker, look)
     figures = row.manifest.figures if row.manifest is not None else None
     if figures is not None and ((title == "failed" and figures.failed) or (title == "lost" and figures.lost)):
         return f"bold {look.alarm}"

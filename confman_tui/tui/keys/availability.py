@@ -5,51 +5,51 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.cluster.states import NO_ANSWER_STATES, STATE_WORDS, WELL_STATES, NodeState
+from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, NodeState
 from confman_tui.session.events import Phase
-from confman_tui.settings.fault_kinds import ENDS_PROCESS, LINKS
-from confman_tui.tui.keys.table import ACTIONS, RUN, shown_key
+from confman_tui.settings.fault_kinds import ENDS_PROCESS, LINK_FAULTS
+from confman_tui.tui.keys.table import ACTIONS, RUN_PREFIX, shown_key
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.rows import Row
-from confman_tui.tui.state import DOWN_BY_US, UiState
+from confman_tui.tui.state import DISRUPTIVE_FAULTS, UiState
 from confman_tui.tui.text import clean
 
-LEAST_NODES = 3
+MIN_DRILL_VOTERS = 3
 """With fewer voters, no majority is left once the leader is gone."""
 
-NOT_ALLOWED = (
+FAULTS_NOT_ALLOWED = (
     "This is not the demo cluster: start with --allow-faults to do this to nodes on this machine, or with --fault-cmd "
     "to those elsewhere."
 )
 
 
-CHANGING = frozenset(action.id for action in ACTIONS if action.section in ("Load", "Elections"))
+WRITING_ACTIONS = frozenset(action.id for action in ACTIONS if action.section in ("Load", "Elections"))
 """The load and election actions, which read-only monitoring refuses."""
 
 
 @dataclass(frozen=True, slots=True)
-class Circumstances:
+class KeyContext:
     """Everything that decides whether an action is available."""
 
     state: UiState
-    held: bool = False
-    other_graph: bool = False
+    frozen: bool = False
+    has_hidden_graph: bool = False
     table_is_a_page: bool = False
     graphs_shown: bool = True
     log_shown: bool = True
     live: bool = True
-    leaving: bool = False
+    quitting: bool = False
     selected: Row | None = None
 
 
-def why_not(action: str, now: Circumstances) -> str | None:
+def why_unavailable(action: str, context: KeyContext) -> str | None:
     """Return a sentence for the user that says why ``action`` is unavailable now, or None if it is available."""
-    state = now.state
-    if now.leaving:
-        return None if action == "quit" else f"Quitting; {shown_key('quit', state.keys)} quits at once."
-    if state.watched is not None and action in CHANGING:
+    state = context.state
+    if context.quitting:
+        return None if action == "quit" else f"Quitting; {shown_key('quit', state.keymap)} quits at once."
+    if state.watched is not None and action in WRITING_ACTIONS:
         return "`confman-tui watch` is read-only: start without `watch` to run load or inject faults."
-    if action.startswith(RUN) or action in (
+    if action.startswith(RUN_PREFIX) or action in (
         "suite",
         "workload",
         "capacity",
@@ -75,36 +75,36 @@ def why_not(action: str, now: Circumstances) -> str | None:
         case "retry" | "demo" if state.phase is not Phase.OFFLINE:
             return "This is only available while no cluster is connected."
         case "history":
-            return why_no_reading(state)
+            return why_history_unavailable(state)
         case "details":
-            return _why_no_details(now.selected)
+            return _why_no_details(context.selected)
         case "rounds" if not state.drill_rounds and state.drill_ended is None:
             return "No drill has been run yet."
         case "series" if state.series is None:
-            settings, capacity = shown_key("overrides", state.keys), shown_key("capacity", state.keys)
+            settings, capacity = shown_key("overrides", state.keymap), shown_key("capacity", state.keymap)
             return f"No series has been run yet; {settings} sets several users or rates, {capacity} finds the capacity."
-        case "graphs" if not now.other_graph:
-            return "All graphs are shown." if now.graphs_shown else "The screen is too small for graphs."
-        case "percentiles" if state.watched is not None or not now.graphs_shown:
+        case "graphs" if not context.has_hidden_graph:
+            return "All graphs are shown." if context.graphs_shown else "The screen is too small for graphs."
+        case "percentiles" if state.watched is not None or not context.graphs_shown:
             return "There is no graph of request latency here."
         case "members" if state.health is None:
             return "The cluster's health is not known yet."
-        case "forward" if now.live:
-            return f"This is the present; {shown_key('back', state.keys)} goes back in time."
-        case "copy" if not now.log_shown:
-            return f"The event log needs a larger screen; {shown_key('filter', state.keys)} opens it."
+        case "forward" if context.live:
+            return f"This is the present; {shown_key('back', state.keymap)} goes back in time."
+        case "copy" if not context.log_shown:
+            return f"The event log needs a larger screen; {shown_key('filter', state.keymap)} opens it."
         case "copy" if not state.log.lines:
             return "There is no event to copy yet."
         case _:
             return None
 
 
-def why_no_reading(state: UiState) -> str | None:
+def why_history_unavailable(state: UiState) -> str | None:
     """Return why saved runs can't be read now (it would take CPU from load in this process), or None."""
-    if not state.loads_here:
+    if not state.loads_in_process:
         return None
-    what = clean(state.running, 40) if state.running else "the load"
-    return f"Not during {what}: reading saved runs would slow the load; {shown_key('stop', state.keys)} stops it."
+    what = clean(state.running_scenario, 40) if state.running_scenario else "the load"
+    return f"Not during {what}: reading saved runs would slow the load; {shown_key('stop', state.keymap)} stops it."
 
 
 def _nothing_listens(state: UiState) -> bool:
@@ -122,44 +122,44 @@ def _why_no_details(row: Row | None) -> str | None:
 def _why_no_load(action: str, state: UiState) -> str | None:
     if action == "leftovers" and not state.leftovers:
         return "No leftovers of an earlier run were found."
-    if state.config is not None and (name := action.removeprefix(RUN)) in state.unsupported:
+    if state.config is not None and (name := action.removeprefix(RUN_PREFIX)) in state.unsupported:
         return f"{name} needs an operation that the API of {clean(state.config.system, 40)} lacks."
     if state.phase is Phase.OFFLINE:
-        again, demo = shown_key("retry", state.keys), shown_key("demo", state.keys)
+        again, demo = shown_key("retry", state.keymap), shown_key("demo", state.keymap)
         return f"There is no cluster; {again} tries again, {demo} starts the demo cluster."
-    if action.startswith(RUN) or action in ("suite", "capacity", "workload"):
+    if action.startswith(RUN_PREFIX) or action in ("suite", "capacity", "workload"):
         return None  # while something else goes on, they wait for their turn
     if state.phase in (Phase.STARTING, Phase.FINDING):
         return "Still connecting to the cluster."
     if action == "overrides" and state.config is not None:
         return None
     if state.phase is not Phase.IDLE:
-        what = clean(state.running, 40) if state.running else str(state.phase)
-        return f"Not while this is running: {what}; {shown_key('stop', state.keys)} stops it."
+        what = clean(state.running_scenario, 40) if state.running_scenario else str(state.phase)
+        return f"Not while this is running: {what}; {shown_key('stop', state.keymap)} stops it."
     return _why_no_drill(state) if action == "drill" else None
 
 
 def _why_no_drill(state: UiState) -> str | None:
     config = state.config
     if config is not None and not config.faults:
-        return f"A drill injects faults. {NOT_ALLOWED}"
-    voters = len(state.view.membership.voters) if state.view is not None else LEAST_NODES
-    if voters < LEAST_NODES:
+        return f"A drill injects faults. {FAULTS_NOT_ALLOWED}"
+    voters = len(state.view.membership.voters) if state.view is not None else MIN_DRILL_VOTERS
+    if voters < MIN_DRILL_VOTERS:
         return f"A drill needs at least three voters, not {voters}: losing the leader would lose quorum."
-    hurt = state.touched(DOWN_BY_US)
+    hurt = state.nodes_with_fault(DISRUPTIVE_FAULTS)
     for node in state.view.present if state.view is not None else ():
-        if node.state in NO_ANSWER_STATES or (node.node in hurt and node.state not in WELL_STATES):
+        if node.state in NO_RESPONSE_STATES or (node.node in hurt and node.state not in HEALTHY_STATES):
             ours = node.node in hurt or (config is not None and config.demo and node.state is NodeState.REFUSED)
-            way = f"; {shown_key('revive', state.keys)} brings it back" if ours else ""
-            return f"A drill needs every node: {name_of(node.node, state.names)} is {STATE_WORDS[node.state]}{way}."
+            way = f"; {shown_key('revive', state.keymap)} brings it back" if ours else ""
+            return f"A drill needs every node: {name_of(node.node, state.names)} is {STATE_TEXT[node.state]}{way}."
     return None
 
 
 def _why_no_rate(state: UiState) -> str | None:
-    if state.searching:
+    if state.searching_capacity:
         return "The capacity search chooses the rate."
-    settings = shown_key("overrides", state.keys)
-    if state.phase not in (Phase.RUNNING, Phase.DRILL) or state.running is None:
+    settings = shown_key("overrides", state.keymap)
+    if state.phase not in (Phase.RUNNING, Phase.DRILL) or state.running_scenario is None:
         return f"No fixed-rate run is in progress; {settings} sets a rate for the next ones."
     if state.rate is None:
         return f"This run has no rate: it is a closed loop. {settings} sets a rate for the next runs."
@@ -170,19 +170,19 @@ def _why_no_fault(action: str, state: UiState) -> str | None:
     if state.view is None or state.config is None or state.phase is Phase.OFFLINE:
         return "No cluster is connected."
     if not state.config.faults:
-        return NOT_ALLOWED
+        return FAULTS_NOT_ALLOWED
     if action == "revive":
-        if state.touched(DOWN_BY_US) or (state.config.demo and _ended(state)):
+        if state.nodes_with_fault(DISRUPTIVE_FAULTS) or (state.config.demo and _any_node_down(state)):
             return None
         return "No node is down, paused or isolated by us."
     if state.phase is Phase.DRILL:
-        return f"The drill causes the faults; {shown_key('stop', state.keys)} stops it."
+        return f"The drill causes the faults; {shown_key('stop', state.keymap)} stops it."
     if action in ("kill", "pause", "isolate", "partition") and action not in state.config.faults:
         return f"No command to {action} these nodes: give --{action}-cmd."
-    if action == "pause" and state.touched(frozenset({FaultKind.PAUSE})):
+    if action == "pause" and state.nodes_with_fault(frozenset({FaultKind.PAUSE})):
         return None
     if action == "partition":
-        return None if len(state.view.answering) > 1 else "A partition needs two nodes that are up."
+        return None if len(state.view.responding) > 1 else "A partition needs two nodes that are up."
     if action == "fault":
         return None if followers(state) else "There is no follower."
     if state.view.leader_is_unlisted:
@@ -190,7 +190,7 @@ def _why_no_fault(action: str, state: UiState) -> str | None:
     return None if state.view.leader is not None else "There is no leader."
 
 
-def _ended(state: UiState) -> bool:
+def _any_node_down(state: UiState) -> bool:
     return state.view is not None and any(node.state is NodeState.REFUSED for node in state.view.nodes)
 
 
@@ -201,12 +201,12 @@ def followers(state: UiState) -> tuple[str, ...]:
 
 def fault_kinds(state: UiState, node: str) -> tuple[FaultKind, ...]:
     """Return the faults that make sense for ``node`` in its present state."""
-    last = state.done_to.get(node)
+    last = state.last_fault.get(node)
     if last is not None and last.kind is FaultKind.PAUSE:
         return (FaultKind.RESUME, FaultKind.KILL)
     if last is not None and last.kind in ENDS_PROCESS:
         return (FaultKind.RESTART,)
-    if last is not None and last.kind in LINKS:
+    if last is not None and last.kind in LINK_FAULTS:
         return (FaultKind.HEAL, FaultKind.KILL, FaultKind.PAUSE)
     view = state.view.node(node) if state.view else None
     if view is not None and view.state is NodeState.REFUSED:

@@ -7,29 +7,29 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.session.events import Phase
-from confman_tui.tui.keys.availability import Circumstances, why_not
-from confman_tui.tui.keys.table import ACTIONS, LIVE, RUN, Action, KeyTable, shown_key
+from confman_tui.tui.keys.availability import KeyContext, why_unavailable
+from confman_tui.tui.keys.table import ACTIONS, LIVE, RUN_PREFIX, Action, KeyTable, shown_key
 from confman_tui.tui.node_names import name_of
 
-WhyNot = Callable[[str, Circumstances], str | None]
+WhyNot = Callable[[str, KeyContext], str | None]
 """Returns why an action is unavailable now, or None if it is available."""
 CHOOSE_RUN = "choose_run"
 """The action of the key bar's entry for all scenarios: it lets the user choose which to run."""
 
 
-def label(action: Action, now: Circumstances) -> str:
+def label(action: Action, context: KeyContext) -> str:
     """Return the action's label in the key bar, which can depend on the context."""
     if action.id == "pause":
-        paused = now.state.touched(frozenset({FaultKind.PAUSE}))
-        return f"resume {name_of(paused[0], now.state.names)}" if paused else action.label
+        paused = context.state.nodes_with_fault(frozenset({FaultKind.PAUSE}))
+        return f"resume {name_of(paused[0], context.state.names)}" if paused else action.label
     if action.id == "filter":
-        return action.label if now.log_shown else "events"
-    if action.id == "history" and now.state.last is not None:
-        return "runs, report, compare" if not now.table_is_a_page else action.label
-    if action.id == "graphs" and now.table_is_a_page:
+        return action.label if context.log_shown else "events"
+    if action.id == "history" and context.state.last is not None:
+        return "runs, report, compare" if not context.table_is_a_page else action.label
+    if action.id == "graphs" and context.table_is_a_page:
         return "graph/table"
     if action.id == "hold":
-        return "resume" if now.held else action.label
+        return "resume" if context.frozen else action.label
     return action.label
 
 
@@ -46,7 +46,7 @@ class KeyHint:
 
 
 def hints(
-    now: Circumstances, keymap: Mapping[str, str], table: KeyTable = LIVE, why_not: WhyNot = why_not
+    context: KeyContext, keymap: Mapping[str, str], table: KeyTable = LIVE, why_not: WhyNot = why_unavailable
 ) -> tuple[KeyHint, ...]:
     """Return the key bar's entries for the available actions, in order."""
     grouped = {action: ids for ids, _ in table.groups for action in ids}
@@ -54,30 +54,36 @@ def hints(
     done: set[tuple[str, ...]] = set()
     offered = []
     for action in table.actions:
-        if action.rank >= 99 or keymap.get(action.id) == "" or why_not(action.id, now) is not None:
+        if action.rank >= 99 or keymap.get(action.id) == "" or why_not(action.id, context) is not None:
             continue
-        if action.id == "retry" and now.state.phase is not Phase.OFFLINE:
+        if action.id == "retry" and context.state.phase is not Phase.OFFLINE:
             continue
         ids = grouped.get(action.id)
         if ids is None:
             key = table.shown_key(action.id, keymap)
-            rank = 5 if action.id == "filter" and not now.log_shown else action.rank
-            if action.id == "history" and now.state.last is not None:
+            rank = 5 if action.id == "filter" and not context.log_shown else action.rank
+            if action.id == "history" and context.state.last is not None:
                 rank = 1  # what comes next after a run
-            elif action.id == "graphs" and now.table_is_a_page:
-                rank = 2 if now.state.last is not None else action.rank
-            offered.append(KeyHint(key, label(action, now), rank, action.id, action.help))
+            elif action.id == "graphs" and context.table_is_a_page:
+                rank = 2 if context.state.last is not None else action.rank
+            offered.append(KeyHint(key, label(action, context), rank, action.id, action.help))
         elif ids not in done:
             done.add(ids)
-            keys = [table.shown_key(one, keymap) for one in ids if one.removeprefix(RUN) not in now.state.unsupported]
-            click = CHOOSE_RUN if ids[0].startswith(RUN) else ids[0] if why_not(ids[0], now) is None else ids[1]
+            keys = [
+                table.shown_key(one, keymap)
+                for one in ids
+                if one.removeprefix(RUN_PREFIX) not in context.state.unsupported
+            ]
+            click = (
+                CHOOSE_RUN if ids[0].startswith(RUN_PREFIX) else ids[0] if why_not(ids[0], context) is None else ids[1]
+            )
             offered.append(KeyHint(_joined(keys), words[ids], action.rank, click, action.help))
     return tuple(offered)
 
 
 def start_keys(keymap: Mapping[str, str], unsupported: Sequence[str] = ()) -> str:
-    runs = [action.id for action in ACTIONS if action.id.startswith(RUN)]
-    return _joined([shown_key(one, keymap) for one in runs if one.removeprefix(RUN) not in unsupported])
+    runs = [action.id for action in ACTIONS if action.id.startswith(RUN_PREFIX)]
+    return _joined([shown_key(one, keymap) for one in runs if one.removeprefix(RUN_PREFIX) not in unsupported])
 
 
 def _joined(keys: Sequence[str]) -> str:

@@ -14,7 +14,7 @@ from confman_tui.tui.text import clean
 SHARED = frozenset({"retry", "revive"})
 """Actions that share a key by design: which one is meant depends on whether there is a cluster."""
 
-_NAMES = {key.value for key in Keys} | set(KEY_NAME_REPLACEMENTS.values()) | set(KEY_TO_UNICODE_NAME)
+_KEY_NAMES = {key.value for key in Keys} | set(KEY_NAME_REPLACEMENTS.values()) | set(KEY_TO_UNICODE_NAME)
 
 
 def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
@@ -34,7 +34,7 @@ def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
     taken: dict[str, str] = {}
     for own, keys in keymap.items():
         for key in _split(keys):
-            other = taken.setdefault(_normal(key), own)
+            other = taken.setdefault(_canonical_name(key), own)
             if other != own and {other, own} != SHARED:
                 raise UsageError(f"keys: {other} and {own} share the key {clean(key, 40)!r}; each needs its own")
     free = [one.id for one in ACTIONS if one.key not in taken or {taken[one.key], one.id} == SHARED]
@@ -45,7 +45,7 @@ def _split(keys: str) -> list[str]:
     return [key.strip() for key in keys.split(",")] if keys != "," else [keys]
 
 
-def _normal(key: str) -> str:
+def _canonical_name(key: str) -> str:
     """Return ``plus`` for ``+``, and so on."""
     if len(key) == 1 and not key.isalnum():
         name = unicodedata.name(key, key).lower().replace("-", "_").replace(" ", "_")
@@ -57,4 +57,4 @@ def _exists(key: str) -> bool:
     bare = key.split("+")[-1] if len(key) > 1 else key
     if len(bare) == 1:
         return bare.isprintable() and bare != " "
-    return bare in _NAMES or _normal(bare) in _NAMES
+    return bare in _KEY_NAMES or _canonical_name(bare) in _KEY_NAMES

@@ -10,7 +10,7 @@ from functools import cached_property
 from confman_tui.settings.scenarios import CATALOGUE, WORKLOAD_KEY, Scenario
 from confman_tui.settings.workload import OperationKind
 
-RUN = "run."
+RUN_PREFIX = "run."
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,13 +25,13 @@ class Action:
     section: str
     rank: int
     """The key bar drops the highest rank first; 99 never appears in it."""
-    dispatched: str = ""
+    textual_action: str = ""
     """Textual's action string, with its argument if any, where it differs from the id."""
 
     @property
     def command(self) -> str:
         """The action string from which Textual finds the app's ``action_…`` method."""
-        return self.dispatched or self.id
+        return self.textual_action or self.id
 
 
 def describe_load(scenario: Scenario) -> str:
@@ -55,7 +55,7 @@ def describe_mix(scenario: Scenario) -> str:
 def _scenario(scenario: Scenario) -> Action:
     about = f"Run {scenario.name}: {describe_load(scenario)}"
     words = f"run {scenario.name}"
-    return Action(f"{RUN}{scenario.name}", scenario.key, words, about, "Load", 1, f"run({scenario.name!r})")
+    return Action(f"{RUN_PREFIX}{scenario.name}", scenario.key, words, about, "Load", 1, f"run({scenario.name!r})")
 
 
 ACTIONS: tuple[Action, ...] = (
@@ -115,7 +115,7 @@ ACTIONS: tuple[Action, ...] = (
 BY_ID: dict[str, Action] = {action.id: action for action in ACTIONS}
 
 GROUPS: tuple[tuple[tuple[str, ...], str], ...] = (
-    (tuple(action.id for action in ACTIONS if action.id.startswith(RUN)), "run"),
+    (tuple(action.id for action in ACTIONS if action.id.startswith(RUN_PREFIX)), "run"),
     (("rate_down", "rate_up"), "rate"),
     (("zoom_in", "zoom_out"), "zoom"),
     (("back", "forward"), "time"),

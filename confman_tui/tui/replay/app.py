@@ -12,15 +12,15 @@ from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_OK
 from confman_tui.session.event_log.replay import RecordedEvents, ReplayClock, ReplaySession
 from confman_tui.session.events import Event, GeneratorLimitReached, LateWritesFound, NoticeGiven, VerificationEnded
-from confman_tui.tui.app import ConfmanApp, Dispatched, bindings, dispatched
+from confman_tui.tui.app import ActionsByCommand, ConfmanApp, actions_by_command, bindings
 from confman_tui.tui.base_app import Panes
-from confman_tui.tui.frame import Frame, ReplayMark
-from confman_tui.tui.keys.availability import Circumstances, why_not
+from confman_tui.tui.frame import Frame, ReplayPosition
+from confman_tui.tui.keys.availability import KeyContext, why_unavailable
 from confman_tui.tui.keys.hints import KeyHint, hints
 from confman_tui.tui.keys.table import KeyTable
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import EventsArrived
-from confman_tui.tui.replay.keyframes import Keyframes, Mark
+from confman_tui.tui.replay.keyframes import Bookmark, Keyframes
 from confman_tui.tui.replay.keys import REPLAY, replay_keymap
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state import UiState
@@ -30,9 +30,9 @@ LEAD_S = 2.0
 """A jump to an election stops this long before it, so that its beginning can be seen."""
 SLACK_S = 1.0
 """A jump to the previous election skips one that was jumped to within this time."""
-ANNOUNCED_UP_TO = 4.0
+MAX_TOAST_SPEED = 4.0
 """At higher speeds nobody could read toasts."""
-_ANNOUNCED = (NoticeGiven, VerificationEnded, LateWritesFound, GeneratorLimitReached)
+_TOAST_EVENTS = (NoticeGiven, VerificationEnded, LateWritesFound, GeneratorLimitReached)
 
 
 class RecordedLag(LagMeter):
@@ -52,9 +52,9 @@ class RecordedLag(LagMeter):
 class ReplayApp(ConfmanApp, inherit_bindings=False):
     """The app that replays a recording. `run` returns the exit code; ``crash`` holds an unexpected exception."""
 
-    TABLE: KeyTable = REPLAY
+    KEY_TABLE: KeyTable = REPLAY
     BINDINGS: ClassVar[list[BindingType]] = bindings(REPLAY)
-    DISPATCHED: Dispatched = dispatched(REPLAY)
+    ACTIONS_BY_COMMAND: ActionsByCommand = actions_by_command(REPLAY)
 
     def __init__(
         self, recording: RecordedEvents, options: UiOptions, *, real: Clock = now, lag: LagMeter | None = None
@@ -69,10 +69,10 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         """The start of the election that was jumped to last."""
         keymap = replay_keymap(options.keymap)
         super().__init__(self.source, replace(options, clock=self.clock, keymap=keymap), lag=lag or self._recorded_lag)
-        self.keyframes = Keyframes(recording, self.first_state)
+        self.keyframes = Keyframes(recording, self.initial_state)
 
-    def first_state(self) -> UiState:
-        state = super().first_state()
+    def initial_state(self) -> UiState:
+        state = super().initial_state()
         state.replayed = True
         return state
 
@@ -86,40 +86,40 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         self.seek(self.recording.start)
         self.set_interval(FEED_S, self._feed)
         if self.recording.remark:
-            self.say(self.recording.remark, "warning")
+            self.toast(self.recording.remark, "warning")
 
     def _feed(self) -> None:
         if not self.clock.paused:
             self.on_events_arrived(EventsArrived())
 
-    def arrived(self) -> Iterable[tuple[float, Event]]:
+    def take_events(self) -> Iterable[tuple[float, Event]]:
         """Return the recorded events that are due. The mailbox has only notices to the user, shown as toasts."""
         for event in self.mailbox.take():
             if isinstance(event, NoticeGiven):
-                self.say(event.text, "warning")
+                self.toast(event.text, "warning")
         return self.source.due()
 
     def announce(self, event: Event) -> None:
         """Show toasts as the live app does, but open no dialog."""
-        if self.clock.speed <= ANNOUNCED_UP_TO and isinstance(event, _ANNOUNCED):
+        if self.clock.speed <= MAX_TOAST_SPEED and isinstance(event, _TOAST_EVENTS):
             super().announce(event)
 
     def seek(self, at: float) -> None:
-        picture = self.keyframes.at(self.source.seek(at))
-        self.state, self.history = picture.state, picture.history
-        self.window.release()
+        keyframe = self.keyframes.at(self.source.seek(at))
+        self.state, self.history = keyframe.state, keyframe.history
+        self.window.unfreeze()
         zoomed = self.window.zoomed
         self.window.go_live()
-        self.window.current_run, self.window.zoomed = picture.window.current_run, zoomed
-        if picture.window.run is not None:
-            self.window.fit(*picture.window.run)
-        self.run_fit.last = picture.fit.last
+        self.window.current_run, self.window.zoomed = keyframe.window.current_run, zoomed
+        if keyframe.window.fitted_run is not None:
+            self.window.fit(*keyframe.window.fitted_run)
+        self.window_fitter.last_fitted = keyframe.window_fitter.last_fitted
         self.clear_notifications()
-        self.dashboard.forget_scales()
+        self.dashboard.reset_scales()
         self.draw(Panes.ALL)
 
     @property
-    def is_over(self) -> bool:
+    def session_ended(self) -> bool:
         """Always False: a replay stays at its end until the user quits."""
         return False
 
@@ -127,19 +127,19 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         clock, generator = self.clock, self.state.generator
         if generator is not None:
             self._recorded_lag.seconds = generator.screen_lag_s or 0.0
-        mark = ReplayMark(clock.position, self.recording.seconds, clock.speed, clock.paused, clock.ended)
+        mark = ReplayPosition(clock.position, self.recording.seconds, clock.speed, clock.paused, clock.ended)
         return replace(super().frame(), replay=mark)
 
     # -- keys -------------------------------------------------------------------------------------------------------
 
-    def why_not(self, action: str) -> str | None:
-        return self._why_not(action, self.circumstances())
+    def why_unavailable(self, action: str) -> str | None:
+        return self._why_unavailable(action, self.key_context())
 
-    def _why_not(self, action: str, circumstances: Circumstances) -> str | None:
+    def _why_unavailable(self, action: str, circumstances: KeyContext) -> str | None:
         match action:
-            case "replay.next" if self._election(1) is None:
+            case "replay.next" if self._adjacent_election(1) is None:
                 return "No election begins after this moment."
-            case "replay.previous" if self._election(-1) is None:
+            case "replay.previous" if self._adjacent_election(-1) is None:
                 return "No election begins before this moment."
             case "rounds" if not self.state.drill_rounds:
                 return "No round of a drill has ended yet."
@@ -149,14 +149,14 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
                 return "It has not run yet."
             case _ if action.startswith("replay."):
                 return None
-        return why_not(action, circumstances)
+        return why_unavailable(action, circumstances)
 
-    def offered(self) -> tuple[KeyHint, ...]:
-        found = hints(self.circumstances(), self.options.keymap, self.TABLE, self._why_not)
+    def key_hints(self) -> tuple[KeyHint, ...]:
+        found = hints(self.key_context(), self.options.keymap, self.KEY_TABLE, self._why_unavailable)
         going = "restart" if self.clock.ended else "resume" if self.clock.paused else "pause"
         return tuple(replace(hint, label=going) if hint.action == "replay.pause" else hint for hint in found)
 
-    def _election(self, step: int) -> Mark | None:
+    def _adjacent_election(self, step: int) -> Bookmark | None:
         here = self.clock()
         marks = self.keyframes.elections
         if step > 0:
@@ -175,7 +175,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
 
     def action_replay_speed(self, step: int) -> None:
         if not self.clock.change_speed(step):
-            self.say("64 × is the fastest." if step > 0 else "0.25 × is the slowest.")
+            self.toast("64 × is the fastest." if step > 0 else "0.25 × is the slowest.")
         self.draw()
 
     def action_replay_by(self, seconds: float) -> None:
@@ -185,7 +185,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         self.seek(self.recording.start + self.recording.seconds * tenth / 10)
 
     def action_replay_election(self, step: int) -> None:
-        mark = self._election(step)
+        mark = self._adjacent_election(step)
         if mark is not None:
             self._jumped_to = mark.at
             self.seek(mark.at - LEAD_S)
@@ -194,14 +194,14 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
 
     async def action_quit(self) -> None:
         """Quit immediately: there is nothing to confirm or wait for."""
-        self.leave()
+        self.begin_quit()
 
-    def leave(self) -> None:
-        self.finish()
+    def begin_quit(self) -> None:
+        self.close_app()
 
-    def finish(self) -> None:
+    def close_app(self) -> None:
         """Close the app; recorded results don't affect the exit code."""
-        self.exit(EXIT_OK if self.forced_exit is None else self.forced_exit)
+        self.exit(EXIT_OK if self.signal_exit_code is None else self.signal_exit_code)
 
-    def farewell(self) -> str:
+    def exit_message(self) -> str:
         return ""

@@ -33,7 +33,7 @@ class Asciicast:
         self._lines = [msgspec.json.encode(header)]
         self._now_ms = 0
         self._rows: list[Strip] = []
-        self.length = len(self._lines[0]) + 1
+        self.byte_count = len(self._lines[0]) + 1
 
     def frame(self, at: float, rows: Sequence[Strip]) -> None:
         """Add a frame; only the rows that changed are written."""
@@ -44,8 +44,8 @@ class Asciicast:
         if text:
             self._event(at, "o", text)
 
-    def mark(self, at: float, words: str) -> None:
-        self._event(at, "m", words)
+    def mark(self, at: float, label: str) -> None:
+        self._event(at, "m", label)
 
     def end(self, at: float) -> bytes:
         self._event(at, "o", _END)
@@ -58,7 +58,7 @@ class Asciicast:
         line = msgspec.json.encode(((now_ms - self._now_ms) / 1000, code, text))
         self._now_ms = now_ms
         self._lines.append(line)
-        self.length += len(line) + 1
+        self.byte_count += len(line) + 1
 
 
 def _changes(before: Sequence[Strip], rows: Sequence[Strip]) -> str:

@@ -17,32 +17,32 @@ from confman_tui.tui.base_app import Panes
 from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.replay.app import ReplayApp
 from confman_tui.tui.replay.asciicast import Asciicast
-from confman_tui.tui.replay.keyframes import Mark
-from confman_tui.tui.replay.run import options_of, recording_of, the_run
+from confman_tui.tui.replay.keyframes import Bookmark
+from confman_tui.tui.replay.run import options_of, recording_of, requested_run
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import shown_rows
 
 STDOUT = Path("-")
 DEFAULT_NAME = "replay.cast"
-MOST_FRAMES = 1_200
+MAX_FRAMES = 1_200
 """Drawing this many frames takes about two minutes."""
-MOST_BYTES = 64 << 20
+MAX_BYTES = 64 << 20
 """A larger recording ends early."""
 STEP_S, CLOSE_STEP_S = 1.0, 0.25
 """Seconds between frames: normally, and near a fault or an election."""
 BEFORE_S, AFTER_S = 1.0, 6.0
 """Seconds around a fault or an election that count as near."""
-GRAPHS_S = 5.0
-_LOGGED_EVERY = 50
-_LOOK_S = 0.004
-_LONGEST_WORDS = 200
+GRAPH_TIMEOUT_S = 5.0
+_FRAMES_PER_LOG_LINE = 50
+_POLL_S = 0.004
+_MAX_MARKER_LENGTH = 200
 
 
 def run_export(settings: Settings) -> tuple[str, int]:
     """Write the recording, and return the text for stdout and the exit code. Raises `UsageError` if there is no such
     run, and `ResultsError` if reading or writing fails."""
-    run = the_run(settings)
+    run = requested_run(settings)
     recording = recording_of(run)
     title = f"{run.manifest.scenario} · {run.id}"
     # the default keys, so that recordings match the help whatever the user's own keymap is
@@ -61,26 +61,32 @@ def run_export(settings: Settings) -> tuple[str, int]:
 def _progress(done: int, of: int) -> None:
     if sys.stderr.isatty():
         sys.stderr.write(f"\r{PROGRAM}: frame {done} of {of}" + ("\n" if done == of else ""))
-    elif done % _LOGGED_EVERY == 0:
+    elif done % _FRAMES_PER_LOG_LINE == 0:
         sys.stderr.write(f"{PROGRAM}: frame {done} of {of}\n")
     sys.stderr.flush()
 
 
-def moments(start: float, end: float, marks: Sequence[Mark], most: int = MOST_FRAMES) -> list[float]:
+def frame_times(start: float, end: float, marks: Sequence[Bookmark], max_frames: int = MAX_FRAMES) -> list[float]:
     """Return frame times: one a second, four near a bookmark, and fewer if that would exceed ``max_frames``."""
     scale = 1.0
     while True:
-        found = sorted({*_every(start, end, STEP_S * scale), *_near(start, end, marks, CLOSE_STEP_S * scale), end})
-        if len(found) <= most:
+        found = sorted(
+            {
+                *_regular_times(start, end, STEP_S * scale),
+                *_times_near_marks(start, end, marks, CLOSE_STEP_S * scale),
+                end,
+            }
+        )
+        if len(found) <= max_frames:
             return found
-        scale *= max(1.1, len(found) / most)
+        scale *= max(1.1, len(found) / max_frames)
 
 
-def _every(start: float, end: float, step: float) -> Iterator[float]:
+def _regular_times(start: float, end: float, step: float) -> Iterator[float]:
     return (start + number * step for number in range(int((end - start) / step) + 1))
 
 
-def _near(start: float, end: float, marks: Sequence[Mark], step: float) -> Iterator[float]:
+def _times_near_marks(start: float, end: float, marks: Sequence[Bookmark], step: float) -> Iterator[float]:
     for mark in marks:
         first = max(0, int((mark.at - BEFORE_S - start) / step))
         last = int((min(mark.at + AFTER_S, end) - start) / step)
@@ -101,7 +107,7 @@ async def record(
     app = ReplayApp(recording, options, real=lambda: passed)
     marks = sorted((*app.keyframes.faults, *app.keyframes.elections), key=lambda mark: mark.at)
     marks = [mark for mark in marks if recording.start <= mark.at <= recording.end]
-    wanted = moments(recording.start, recording.end, marks)
+    wanted = frame_times(recording.start, recording.end, marks)
     cast = Asciicast(size, recording.start, title, command)
     async with app.run_test(size=size, notifications=False) as pilot:
         await pilot.pause()
@@ -109,25 +115,25 @@ async def record(
         for number, at in enumerate(wanted, 1):
             while waiting and waiting[0].at <= at:
                 mark = waiting.pop(0)
-                cast.mark(mark.at - recording.start, clean(mark.words, _LONGEST_WORDS))
+                cast.mark(mark.at - recording.start, clean(mark.label, _MAX_MARKER_LENGTH))
             passed = at - recording.start
             app.on_events_arrived(EventsArrived())
             app.draw(Panes.ALL)
-            await _graphs(app)
+            await _wait_for_graphs(app)
             await pilot.pause()
             if app.crash is not None:
                 break
             cast.frame(passed, shown_rows(app))
             report(number, len(wanted))
-            if cast.length > MOST_BYTES:
+            if cast.byte_count > MAX_BYTES:
                 break
     if app.crash is not None:
         raise ResultsError(f"the screen could not be drawn: {type(app.crash).__name__}: {app.crash}") from app.crash
     return cast.end(passed)
 
 
-async def _graphs(app: ReplayApp) -> None:
-    for _ in range(round(GRAPHS_S / _LOOK_S)):
+async def _wait_for_graphs(app: ReplayApp) -> None:
+    for _ in range(round(GRAPH_TIMEOUT_S / _POLL_S)):
         if app.renderer.idle:
             return
-        await asyncio.sleep(_LOOK_S)
+        await asyncio.sleep(_POLL_S)

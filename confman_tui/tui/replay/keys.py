@@ -9,13 +9,13 @@ from confman_tui.tui.keys.table import BY_ID, Action, KeyTable
 
 STEP_S = 5.0
 """Step of an arrow key, in seconds of the recording."""
-_LOOKING = (
+_VIEW_ACTIONS = (
     *("details", "rounds", "series", "graphs", "zoom_in", "zoom_out", "filter", "copy", "picture", "theme"),
     *("percentiles", "members", "palette", "help"),
 )
 """Actions that a replay shares with the live dashboard; none of them sends a command to the session."""
 
-_MOVING = (
+_PLAYBACK_ACTIONS = (
     Action("replay.pause", "space", "pause", "Pause the replay; press again to resume", "Replay", 0, "replay_pause"),
     Action("replay.back", "left", "5 s", "Go back by 5 s", "Replay", 1, f"replay_by({-STEP_S})"),
     Action("replay.forward", "right", "5 s", "Go forward by 5 s", "Replay", 1, f"replay_by({STEP_S})"),
@@ -36,8 +36,8 @@ _MOVING = (
 
 REPLAY = KeyTable(
     (
-        *_MOVING,
-        *(BY_ID[action] for action in _LOOKING),
+        *_PLAYBACK_ACTIONS,
+        *(BY_ID[action] for action in _VIEW_ACTIONS),
         replace(BY_ID["quit"], help="Leave the replay"),
     ),
     (
@@ -52,7 +52,7 @@ REPLAY = KeyTable(
 
 def replay_keymap(keymap: Mapping[str, str]) -> Mapping[str, str]:
     """Return the user's keymap, reduced to the replay's actions and to keys that playback does not use."""
-    taken = {action.key for action in _MOVING} | {"<", ">"}
+    taken = {action.key for action in _PLAYBACK_ACTIONS} | {"<", ">"}
     return {
         action: keys
         for action, keys in keymap.items()

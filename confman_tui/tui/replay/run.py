@@ -9,16 +9,16 @@ from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK, Usage
 from confman_tui.results.store.run_store import RunStore, StoredRun
 from confman_tui.session.event_log.recording import EVENTS
 from confman_tui.session.event_log.replay import RecordedEvents
-from confman_tui.settings import Resolved, Settings, check_keys, themes
+from confman_tui.settings import ResolvedSettings, Settings, check_keys, themes
 from confman_tui.settings.setting import WATCH
 from confman_tui.tui.keys.table import binding_ids
 from confman_tui.tui.replay.app import ReplayApp
-from confman_tui.tui.run_screen import finish
+from confman_tui.tui.run_screen import run_and_report
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
 
 
-def the_run(settings: Settings) -> StoredRun:
+def requested_run(settings: Settings) -> StoredRun:
     """Return the run that the command line names. Raises `UsageError` unless it names exactly one saved run."""
     if len(settings.words) != 1:
         few = "names no run" if not settings.words else f"takes one run, not {len(settings.words)}"
@@ -39,24 +39,24 @@ def options_of(settings: Settings, run: StoredRun) -> UiOptions:
         theme=settings.theme,
         keymap=settings.keys,
         remember_theme=themes.remember,
-        watches=run.manifest.kind == WATCH,
+        read_only=run.manifest.kind == WATCH,
     )
 
 
-def run_replay(resolved: Resolved) -> int:
+def run_replay(resolved: ResolvedSettings) -> int:
     """Replay the run until the user quits, and return the exit code. Raises `UsageError` for an unknown run or a bad
     keymap, and `ResultsError` for unreadable events."""
     check_keys(resolved, binding_ids())
-    run = the_run(resolved.settings)
+    run = requested_run(resolved.settings)
     app = ReplayApp(recording_of(run), options_of(resolved.settings, run))
 
     def leave(name: str) -> None:
         app.request_quit(EXIT_INTERRUPTED)
 
-    with signals.handled(leave, leave):
-        finish(app)
+    with signals.handle_exit_signals(leave, leave):
+        run_and_report(app)
     if app.crash is not None:
         return EXIT_CRASH
     if app.recording.remark:
         sys.stderr.write(f"confman-tui: {clean(app.recording.remark, 400)}\n")
-    return EXIT_OK if app.forced_exit is None else app.forced_exit
+    return EXIT_OK if app.signal_exit_code is None else app.signal_exit_code

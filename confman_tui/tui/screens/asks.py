@@ -11,7 +11,7 @@ from textual.widgets.option_list import Option
 from confman_tui.settings import from_fields
 from confman_tui.settings.fault_kinds import ROLLING_RESTART
 from confman_tui.tui.screens.dialog import Box, Dialog, Result
-from confman_tui.tui.screens.fault import FAULT_WORDS
+from confman_tui.tui.screens.fault import FAULT_DESCRIPTIONS
 
 _ABOUT_ELECTION = "Each round injects this fault on the leader under write load, waits for a new leader and undoes it."
 _ABOUT_ROLLING = "Each round restarts one member under write load, and waits until it has caught up and votes."
@@ -35,25 +35,25 @@ class AskDialog(Dialog[Result]):
             yield Button(f"enter  {self.YES}", id="yes", variant="primary", compact=True)
             yield Button(f"esc  {self.NO}", id="no", compact=True)
 
-    def answer(self) -> Result:
+    def read_form(self) -> Result:
         """Return the dialog's result, or raise ValueError with a sentence for the user."""
         raise NotImplementedError
 
     def on_input_submitted(self) -> None:
-        self._use()
+        self._submit()
 
     def on_option_list_option_selected(self) -> None:
-        self._use()
+        self._submit()
 
     def on_button_pressed(self, event: Button.Pressed) -> None:
         if event.button.id == "yes":
-            self._use()
+            self._submit()
         else:
             self.dismiss(None)
 
-    def _use(self) -> None:
+    def _submit(self) -> None:
         try:
-            wanted = self.answer()
+            wanted = self.read_form()
         except ValueError as error:
             self.query_one("#wrong", Static).update(Content(f"▲ {error}"))
             return
@@ -75,7 +75,7 @@ class DrillDialog(AskDialog[tuple[str, int]]):
         with Box("drill", "↑ ↓ fault · tab rounds · enter · esc"):
             yield Static(id="about", markup=False)
             width = max(map(len, self._kinds), default=0)
-            yield OptionList(*(Option(Content(f"{kind:<{width}}  {FAULT_WORDS[kind]}")) for kind in self._kinds))
+            yield OptionList(*(Option(Content(f"{kind:<{width}}  {FAULT_DESCRIPTIONS[kind]}")) for kind in self._kinds))
             yield from self.field("rounds", str(self._rounds), "1 to 1000")
             yield from self.buttons()
 
@@ -89,7 +89,7 @@ class DrillDialog(AskDialog[tuple[str, int]]):
         self.query_one("#about", Static).update(_ABOUT_ROLLING if rolling else _ABOUT_ELECTION)
         self.query_one(".field").visible = not rolling
 
-    def answer(self) -> tuple[str, int]:
+    def read_form(self) -> tuple[str, int]:
         kind = self._kinds[self.query_one(OptionList).highlighted or 0]
         if kind == ROLLING_RESTART:
             return kind, self._rounds
@@ -101,15 +101,15 @@ class SweepDialog(AskDialog[tuple[int, ...]]):
 
     YES = "start the sweep"
 
-    def __init__(self, sizes: tuple[int, ...], held: str) -> None:
+    def __init__(self, sizes: tuple[int, ...], seeded_text: str) -> None:
         super().__init__()
         self._sizes = sizes
-        self._held = held
+        self._seeded_text = seeded_text
 
     def compose(self) -> ComposeResult:
         with Box("key-count sweep", "enter · esc"):
             yield Static(
-                "Reads and writes are measured at each of these key counts on the cluster." + self._held,
+                "Reads and writes are measured at each of these key counts on the cluster." + self._seeded_text,
                 markup=False,
             )
             yield from self.field("entries", ", ".join(map(str, self._sizes)), "ascending, with commas")
@@ -118,5 +118,5 @@ class SweepDialog(AskDialog[tuple[int, ...]]):
     def on_mount(self) -> None:
         self.query_one(Input).focus()
 
-    def answer(self) -> tuple[int, ...]:
+    def read_form(self) -> tuple[int, ...]:
         return from_fields({"entries": self.query_one("#entries", Input).value}).entries

@@ -57,7 +57,7 @@ class CapacityDialog(AskDialog[CapacityChoice]):
         options.highlighted = names.index(self._last.scenario) if self._last.scenario in names else 0
         options.focus()
 
-    def answer(self) -> CapacityChoice:
+    def read_form(self) -> CapacityChoice:
         scenario = self._scenarios[self.query_one(OptionList).highlighted or 0]
         typed = from_fields({str(field.id): field.value for field in self.query(Input)})
         usable = [text for text in typed.thresholds if applies(parse(text, self._scenarios[-1].name), scenario)]

@@ -43,7 +43,7 @@ from confman_tui.tui.widgets.last_run import LastRun
 from confman_tui.tui.widgets.live_histogram import LiveHistogram
 from confman_tui.tui.widgets.log_pane import EventLogPane, LastEvent
 from confman_tui.tui.widgets.members_pane import MembersPane
-from confman_tui.tui.widgets.running_row import RunningRow, row_shown
+from confman_tui.tui.widgets.running_row import RunningRow, running_or_last_row
 from confman_tui.tui.widgets.scenario_table import ScenarioTable
 from confman_tui.tui.widgets.stream_graphs import LeaseGraph, WatchGraph
 from confman_tui.tui.widgets.threshold_row import ThresholdRow
@@ -51,9 +51,9 @@ from confman_tui.tui.widgets.timeline import ClusterTimeline
 
 TABLE_SHARE = (0.57, 76, 124)
 """Width of the table beside the log: its share of the terminal, and its minimum and maximum in cells."""
-ROOMY = 32
+OFFLINE_TIMELINE_HEIGHT = 32
 """From this terminal height on, the timeline is shown along with the offline panel."""
-_WAYS_ON = ("demo", "retry", "stop", "quit")
+_OFFLINE_ACTIONS = ("demo", "retry", "stop", "quit")
 
 
 class Dashboard(ScreenUnderDialogs[None]):
@@ -73,10 +73,10 @@ class Dashboard(ScreenUnderDialogs[None]):
         super().__init__()
         self._scenarios = len(state.rows)
         self._unsupported: tuple[str, ...] = ()
-        self._watches = state.watched is not None
+        self._read_only = state.watched is not None
         self.header = Header(id="header")
         self.cards = NodeCards(id="cards")
-        self.timeline = ClusterTimeline(window, writes=not self._watches, id="timeline")
+        self.timeline = ClusterTimeline(window, writes=not self._read_only, id="timeline")
         self.members = MembersPane(id="members")
         self.threshold_row = ThresholdRow(id="thresholds")
         self.last_run = LastRun(id="last-run")
@@ -85,7 +85,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             empty, more = "no request yet", ""
         self.throughput = ThroughputGraph(renderer, empty_text=empty, long_text=more, id="throughput")
         self.latency = LatencyGraph(renderer, empty_text="no request yet", id="latency")
-        self.latency.more_key = shown_key("percentiles", state.keys)
+        self.latency.percentiles_key = shown_key("percentiles", state.keymap)
         self.heartbeats = HeartbeatGraph(
             renderer, empty_text="no heartbeat round or WAL fsync reported", id="heartbeats"
         )
@@ -99,23 +99,23 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.keys = KeyBar(id="keys")
         self.histogram = LiveHistogram(renderer, empty_text="no request yet", id="histogram")
         self.elections = ElectionsPane(id="elections")
-        self.vitals = tuple(VitalGraph(renderer, vital) for vital in VITALS) if self._watches else ()
-        self._reported: tuple[VitalGraph, ...] = ()
+        self.vitals = tuple(VitalGraph(renderer, vital) for vital in VITALS) if self._read_only else ()
+        self._reported_vitals: tuple[VitalGraph, ...] = ()
         self._member_rows = 0
         self._time_graphs = (*self.vitals, self.throughput, self.latency, self.heartbeats, *self._stream_graphs)
         self._graphs = Container(*self._time_graphs, self.histogram, id="graphs")
         self._bottom = Container(self.table, self.log_pane, id="bottom")
         self.plan: Plan | None = None
         self._shown_nodes: tuple[str, ...] = ()
-        self._away = False
-        self._wanted: tuple[TimeGraph, ...] | None = None
+        self._is_offline = False
+        self._chosen_page: tuple[TimeGraph, ...] | None = None
         """None stands for the first page."""
-        self._drills = False
-        self._reads = False
-        self._metrics = False
-        self._thresholds = False
+        self._has_drill_row = False
+        self._has_reads_lane = False
+        self._has_node_metrics = False
+        self._has_thresholds = False
         self._run_is_over = False
-        self._shape: object = None
+        self._layout_inputs: object = None
 
     def compose(self) -> ComposeResult:
         yield self.header
@@ -133,30 +133,30 @@ class Dashboard(ScreenUnderDialogs[None]):
         yield self.keys
 
     def on_mount(self) -> None:
-        self.place(force=True)
+        self.lay_out(force=True)
 
     def on_resize(self, event: Resize) -> None:
-        self.place(event.size.width, event.size.height)
+        self.lay_out(event.size.width, event.size.height)
 
     def on_screen_resume(self) -> None:
         if self.plan is not None:
             self.post_message(self.LayoutChanged())
 
     @property
-    def other_graph(self) -> bool:
-        return self.graphs_shown and len(self._choices) > 1
+    def has_hidden_graph(self) -> bool:
+        return self.graphs_shown and len(self._graph_pages) > 1
 
     @property
     def graphs_shown(self) -> bool:
-        return self.plan is not None and self.plan.graph_count > 0 and not self._away
+        return self.plan is not None and self.plan.graph_count > 0 and not self._is_offline
 
     @property
-    def _choices(self) -> tuple[tuple[TimeGraph, ...], ...]:
+    def _graph_pages(self) -> tuple[tuple[TimeGraph, ...], ...]:
         """The pages of graphs. Without room for both, an empty last page stands for the scenario table."""
         count = self.plan.graph_count if self.plan is not None else 0
-        others = (self.latency, self.heartbeats) if self._metrics else (self.latency,)
-        if self._watches:
-            graphs, size = (*self._reported, *others), max(count, 1)
+        others = (self.latency, self.heartbeats) if self._has_node_metrics else (self.latency,)
+        if self._read_only:
+            graphs, size = (*self._reported_vitals, *others), max(count, 1)
             return tuple(graphs[first : first + size] for first in range(0, len(graphs), size))
         streams = tuple(compress(self._stream_graphs, self._streaming))
         pages: list[tuple[TimeGraph, ...]] = [(self.throughput, graph) for graph in (*streams, *others)]
@@ -167,7 +167,7 @@ class Dashboard(ScreenUnderDialogs[None]):
     @property
     def _page(self) -> tuple[TimeGraph, ...]:
         """The page to show. Pages change with size and metrics, so the user's choice is found by its last graph."""
-        pages, wanted = self._choices, self._wanted
+        pages, wanted = self._graph_pages, self._chosen_page
         if wanted is None:
             return pages[0]
         return next((page for page in pages if (wanted[-1] in page if wanted else not page)), pages[0])
@@ -175,18 +175,18 @@ class Dashboard(ScreenUnderDialogs[None]):
     @property
     def table_is_a_page(self) -> bool:
         """Whether the scenario table takes turns with the graphs."""
-        return self.plan is not None and self.plan.graph_count > 0 and not self.plan.table and not self._watches
+        return self.plan is not None and self.plan.graph_count > 0 and not self.plan.table and not self._read_only
 
     def selected(self, state: UiState) -> Row | None:
         """Return the row whose details `enter` opens: the one under the table's cursor, or the running row's."""
         if self.table.display and self._bottom.display:
             return self.table.selected
-        return row_shown(state) if self.running_row.display else None
+        return running_or_last_row(state) if self.running_row.display else None
 
     def switch_graph(self) -> None:
-        pages = self._choices
-        self._wanted = pages[(pages.index(self._page) + 1) % len(pages)]
-        self.place(force=True)
+        pages = self._graph_pages
+        self._chosen_page = pages[(pages.index(self._page) + 1) % len(pages)]
+        self.lay_out(force=True)
 
     def action_move(self, rows: int) -> None:
         """Move the scenario table's cursor; called for arrows that the focused pane does not use."""
@@ -194,40 +194,40 @@ class Dashboard(ScreenUnderDialogs[None]):
             self.table.action_move(rows)
 
     def toggle_percentiles(self) -> None:
-        self.latency.plot.all_lines ^= True
-        self.latency.plot.forget()
-        self._wanted = (self.latency,)
-        self.place(force=True)
+        self.latency.plot.all_percentiles ^= True
+        self.latency.plot.reset_scale()
+        self._chosen_page = (self.latency,)
+        self.lay_out(force=True)
 
-    def place(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:
+    def lay_out(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:
         """Size and arrange the panes for a terminal of this size, by default the present size."""
         size = self.app.size
         width, height = width or size.width, height or size.height
         wanted = plan(width, height, len(self._shown_nodes), self._scenarios)
-        if self._watches:
+        if self._read_only:
             wanted = watch_plan(width, height, len(self._shown_nodes), self._member_rows)
-        if self._drills:
+        if self._has_drill_row:
             larger = plan(width, height, len(self._shown_nodes), self._scenarios + 1)
             # without room for another row, the drill's replaces the last one
             wanted = larger if larger.table else wanted
-        if self._reads:
+        if self._has_reads_lane:
             wanted = with_reads(wanted)
-        if self._thresholds:
+        if self._has_thresholds:
             wanted = with_thresholds(wanted)
-        if self._metrics and not self._watches:
+        if self._has_node_metrics and not self._read_only:
             wanted = with_metrics(wanted, width)
-        wanted = with_readable_graphs(wanted, lost=self._run_is_over)
+        wanted = with_readable_graphs(wanted, taken_rows=self._run_is_over)
         if wanted == self.plan and not force and self._placed_width == width:
             return
         self.plan, self._placed_width = wanted, width
         with self.app.batch_update():
-            self._apply(wanted, width)
+            self._apply_plan(wanted, width)
         self.post_message(self.LayoutChanged())
 
     _placed_width = 0
 
-    def _apply(self, wanted: Plan, width: int) -> None:
-        away, chosen = self._away, self._page
+    def _apply_plan(self, wanted: Plan, width: int) -> None:
+        away, chosen = self._is_offline, self._page
         if not chosen:
             wanted = with_table(wanted)
         rows = {
@@ -247,7 +247,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.cards.styles.grid_rows = f"{wanted.card_lines}" if wanted.card_lines else None
         self.timeline.set_class(wanted.framed, "framed")
         # The panel with the attempts and their errors needs the rows more than empty lanes do.
-        self.timeline.display = wanted.timeline > 0 and not (away and self.app.size.height < ROOMY)
+        self.timeline.display = wanted.timeline > 0 and not (away and self.app.size.height < OFFLINE_TIMELINE_HEIGHT)
         self._graphs.display = wanted.graph_count > 0 and not away
         self.threshold_row.display = wanted.thresholds > 0 and not away
         # on a small screen the running row shows it
@@ -287,20 +287,26 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.histogram.display = wanted.histogram
         for graph in (*self._time_graphs, self.histogram):
             # only its title tells one graph of a watch from the others
-            graph.set_class(wanted.framed or self._watches, "framed")
+            graph.set_class(wanted.framed or self._read_only, "framed")
 
-    def show(self, frame: Frame, live: Frame, offered: tuple[KeyHint, ...]) -> None:
+    def show(self, frame: Frame, live: Frame, key_hints: tuple[KeyHint, ...]) -> None:
         """Pass ``frame`` to every visible text pane. While the view is frozen, only the header shows ``live``."""
-        nodes, away = live.history.nodes, offline.stands(frame.state)
+        nodes, away = live.history.nodes, offline.is_offline(frame.state)
         drills, run_is_over = frame.state.drill_row.started is not None, frame.state.last is not None
-        wanted, reads, metrics = bool(frame.state.thresholds), live.history.reads.any, live.history.metrics.any
-        if self._watches and (health := frame.state.health) is not None:
+        wanted, reads, metrics = (
+            bool(frame.state.thresholds),
+            live.history.reads.has_reads,
+            live.history.metrics.has_activity,
+        )
+        if self._read_only and (health := frame.state.health) is not None:
             self._member_rows = len(health.members)
-            self._reported = tuple(one for one in self.vitals if one in self._reported or one.vital.reported(health))
-        self._scenarios = len(frame.state.offered_rows)
+            self._reported_vitals = tuple(
+                one for one in self.vitals if one in self._reported_vitals or one.vital.reported(health)
+            )
+        self._scenarios = len(frame.state.supported_rows)
         if frame.state.unsupported != self._unsupported and not frame.state.replayed:
             self._unsupported = frame.state.unsupported
-            keys = self.running_row.start_keys = hints.start_keys(frame.state.keys, self._unsupported)
+            keys = self.running_row.start_keys = hints.start_keys(frame.state.keymap, self._unsupported)
             self.throughput.idle_texts = short_menu(frame.state, keys), long_menu(frame.state)
         shape = (
             nodes,
@@ -311,19 +317,26 @@ class Dashboard(ScreenUnderDialogs[None]):
             reads,
             metrics,
             self._member_rows,
-            self._reported,
+            self._reported_vitals,
             self._scenarios,
         )
         if frame.history.streaming != self._streaming:  # show their graph without a key press
-            self._streaming, self._wanted, self._shape = frame.history.streaming, None, None
-        if shape != self._shape:
-            self._shape = shape
-            self._shown_nodes, self._away, self._drills, self._run_is_over, self._thresholds, self._reads = shape[:6]
-            self._metrics = metrics
-            self.place(force=True)
+            self._streaming, self._chosen_page, self._layout_inputs = frame.history.streaming, None, None
+        if shape != self._layout_inputs:
+            self._layout_inputs = shape
+            (
+                self._shown_nodes,
+                self._is_offline,
+                self._has_drill_row,
+                self._run_is_over,
+                self._has_thresholds,
+                self._has_reads_lane,
+            ) = shape[:6]
+            self._has_node_metrics = metrics
+            self.lay_out(force=True)
         assert self.plan is not None
         self.header.show(live)
-        self.keys.show(offered)
+        self.keys.show(key_hints)
         if self.cards.display:
             self.cards.show(frame, nodes, self.plan.card_style)
         if self.members.display:
@@ -344,12 +357,14 @@ class Dashboard(ScreenUnderDialogs[None]):
         if self.last_event.display:
             self.last_event.show(frame)
         if self.offline.display:
-            self.offline.show(live, tuple((hint.key, hint.label) for hint in offered if hint.action in _WAYS_ON))
+            self.offline.show(
+                live, tuple((hint.key, hint.label) for hint in key_hints if hint.action in _OFFLINE_ACTIONS)
+            )
 
-    def forget_scales(self) -> None:
-        self.timeline.forget_scale()
+    def reset_scales(self) -> None:
+        self.timeline.reset_scale()
         for graph in self._time_graphs:
-            graph.plot.forget()
+            graph.plot.reset_scale()
 
     def show_timeline(self, frame: Frame, axis: TimeAxis) -> None:
         if self.timeline.display:
@@ -359,6 +374,6 @@ class Dashboard(ScreenUnderDialogs[None]):
         if self._graphs.display and self.histogram.display:
             self.histogram.show_of(frame.state)
 
-    def seen_graphs(self) -> Iterator[TimeGraph]:
+    def visible_graphs(self) -> Iterator[TimeGraph]:
         if self._graphs.display:
             yield from (graph for graph in self._time_graphs if graph.display)

@@ -10,32 +10,32 @@ from textual.app import ComposeResult
 from textual.containers import Container
 from textual.widgets import Static
 
-from confman_tui.load.generator_use import UseTotals
-from confman_tui.results.account import account_of
+from confman_tui.load.generator_use import GeneratorUseTotals
+from confman_tui.results.account import incidents_of
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import (
-    asked,
     count,
+    format_target_rate,
     milliseconds,
 )
 from confman_tui.results.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.tables import run_tables as tables
-from confman_tui.results.tables.election_words import happened_table
+from confman_tui.results.tables.election_words import incidents_table
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.operations import live_operations_table, operations_table
-from confman_tui.results.tables.sentences import bound_line, comparison_line
+from confman_tui.results.tables.sentences import comparison_line, generator_bound_line
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.rows import Row
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.findings import finding_blocks
-from confman_tui.tui.screens.sheet import Block, Sheet, said
+from confman_tui.tui.screens.sheet import Block, ResultDialog, text_block
 from confman_tui.tui.verdict import sentence
 
 
-class DetailsDialog(Sheet):
+class DetailsDialog(ResultDialog):
     """A scenario's metrics: of the present run so far, or of the last finished run."""
 
     def __init__(self, row: Row, names: Mapping[str, str], renderer: ChartRenderer) -> None:
@@ -44,25 +44,27 @@ class DetailsDialog(Sheet):
         self._names = names
 
     def compose(self) -> ComposeResult:
-        with Box(self._row.scenario.name, self.reading_keys, wide=True, id="details-text"):
+        with Box(self._row.scenario.name, self.border_keys, wide=True, id="details-text"):
             yield Static(id="verdict", markup=False)
-            yield from self.above()
+            yield from self.compose_above_metrics()
             with Container(id="columns"):
                 yield Static(id="figures", markup=False)
                 yield Container(Container(id="graphs"), Static(id="rest", markup=False), id="right")
 
-    def above(self) -> ComposeResult:
+    def compose_above_metrics(self) -> ComposeResult:
         """Yield nothing for a run of this session, whose graphs are on the dashboard."""
         yield from ()
 
-    def stamp(self) -> object:
+    def content_version(self) -> object:
         return self._row.requests, self._row.result, self._row.thresholds
 
     def show(self) -> None:
         result, bound = self._row.result, self._row.limit
-        limit = bound_line(self._row.scenario.name, bound) if bound is not None else ""
+        limit = generator_bound_line(self._row.scenario.name, bound) if bound is not None else ""
         findings = findings_of(result) if result else ()
-        self.write("verdict", said(*([sentence(result)] if result else []), (limit, "warn")), *finding_blocks(findings))
+        self.write(
+            "verdict", text_block(*([sentence(result)] if result else []), (limit, "warn")), *finding_blocks(findings)
+        )
         left, right = self.columns()
         self.write("figures", *left)
         self.write("rest", *right)
@@ -73,16 +75,19 @@ class DetailsDialog(Sheet):
         row, result, name = self._row, self._row.result, partial(name_of, names=self._names)
         thresholds = tables.thresholds_table([("", one) for one in row.thresholds])
         if result is None:
-            used = UseTotals()
+            used = GeneratorUseTotals()
             if row.sample is not None:
                 used.add(row.sample, row.generator)
-            generator = tables.generator_table(used.use(), name, "Generator, last second")
+            generator = tables.generator_table(used.summary(), name, "Generator, last second")
             generator = replace(generator, heading=(), rows=[one[:2] for one in generator.rows])
             failed = tables.failures_table(row.failed, row.error_texts, row.requests)
             operations = live_operations_table(
                 row.sample if row.scenario.workload.keys or row.scenario.workload.name else None
             )
-            return [_so_far(row), operations, thresholds, generator], [failed, tables.shares_table(row.per_node, name)]
+            return [_so_far(row), operations, thresholds, generator], [
+                failed,
+                tables.node_shares_table(row.per_node, name),
+            ]
         outcome = result.outcome
         left: list[Block] = [
             operations_table(result),
@@ -90,12 +95,12 @@ class DetailsDialog(Sheet):
             thresholds,
             tables.latency_table(result),
         ]
-        left += [tables.opening_table(result), tables.spread_table(result)]
-        left += [said((comparison_line(result), "plain")), tables.verification_table(result.verification, name)]
+        left += [tables.first_seconds_table(result), tables.spread_table(result)]
+        left += [text_block((comparison_line(result), "plain")), tables.verification_table(result.verification, name)]
         return left, [
             tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests),
             tables.nodes_table(result, name),
-            happened_table(account_of(result, name), outcome.started),
+            incidents_table(incidents_of(result, name), outcome.started),
             *(partial(card, election, self._names) for election in result.elections),
             tables.generator_table(result.generator, name),
             Table.of_pairs("Files", *(("", file) for file in result.files), notes=result.remarks),
@@ -109,7 +114,7 @@ def _so_far(row: Row) -> Table:
         "So far",
         ("requests", count(row.requests)),
         ("failed", count(row.failures)),
-        ("rate", row.rate and asked(row.rate)),
+        ("rate", row.rate and format_target_rate(row.rate)),
         ("queued", last and count(last.not_started)),
         ("max send delay", last and f"{last.schedule_lag_s * 1000:.1f} ms"),
         ("p99 from due", last and f"{milliseconds(last.p99_us)} ms (corrected)"),

@@ -10,13 +10,13 @@ from textual.content import Content
 from textual.screen import ModalScreen
 from textual.widgets import Static
 
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import clean
 
 Result = TypeVar("Result")
 
 
-class Host(Protocol):
+class DialogHost(Protocol):
     """What dialogs need from the app."""
 
     def shown_key(self, action: str) -> str:
@@ -58,14 +58,14 @@ class Dialog(ModalScreen[Result]):
         texts += [item.content.plain for item in self.query(Static) if isinstance(item.content, Content)]
         text = "\n".join(line.rstrip() for part in texts for line in part.split("\n")).strip()
         lines = text.count("\n") + 1
-        cast(Host, self.app).copy(text, "1 line" if lines == 1 else f"{lines} lines")
+        cast(DialogHost, self.app).copy(text, "1 line" if lines == 1 else f"{lines} lines")
 
     @property
-    def reading_keys(self) -> str:
+    def border_keys(self) -> str:
         """The key hints in the border of a dialog that only shows text."""
-        app = cast(Host, self.app)
+        app = cast(DialogHost, self.app)
         return f"↑ ↓ scroll · {app.shown_key('copy')} copy · {app.shown_key('picture')} screenshot · esc close"
 
     @property
-    def look(self) -> Look:
-        return Look(self.app.current_theme.dark)
+    def look(self) -> ThemeStyles:
+        return ThemeStyles(self.app.current_theme.dark)

@@ -16,9 +16,9 @@ from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.state import UiState
 from confman_tui.tui.widgets.log_pane import lines_of
 
-MOST_SHOWN = 300
+MAX_EVENTS = 300
 """More would slow the TUI."""
-MOST_ROWS = 8
+MAX_INDENTED_ROWS = 8
 """An event with more rows than this continues at the left edge."""
 
 
@@ -39,7 +39,7 @@ class EventsDialog(Dialog[None]):
         self._shown: tuple[int, Topic | None, int] | None = None
 
     def compose(self) -> ComposeResult:
-        with Box("events", f"{self._filter_key} filter · {self.reading_keys}", wide=True, id="events-box"):
+        with Box("events", f"{self._filter_key} filter · {self.border_keys}", wide=True, id="events-box"):
             yield Static(id="events", markup=False)
 
     def on_mount(self) -> None:
@@ -60,12 +60,14 @@ class EventsDialog(Dialog[None]):
     def _show(self) -> None:
         box, text = self.query_one(Box), self.query_one("#events", Static)
         width = text.content_size.width
-        stamp = (self._state.log.total, self._topic, width)
+        stamp = (self._state.log.revision, self._topic, width)
         reads_on = self._shown is not None and self._shown[1:] == stamp[1:] and box.scroll_y > 0
         if width < 1 or stamp == self._shown or reads_on:
             return
         self._shown = stamp
-        entries = self._state.log.newest_first(self._topic)[:MOST_SHOWN]
+        entries = self._state.log.newest_first(self._topic)[:MAX_EVENTS]
         now, names = self._clock(), self._state.names
-        lines = [line for one in entries for line in lines_of(one, width, self.look, names, room=MOST_ROWS, now=now)]
+        lines = [
+            line for one in entries for line in lines_of(one, width, self.look, names, room=MAX_INDENTED_ROWS, now=now)
+        ]
         text.update(Content("\n").join(lines) if lines else Content.assemble(("nothing yet", self.look.dim)))

@@ -6,11 +6,11 @@ from collections.abc import Mapping, Sequence
 from itertools import combinations
 
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.settings.fault_kinds import ROLLING_RESTART, USUAL_DELAY_S, USUAL_LOSS
+from confman_tui.settings.fault_kinds import DEFAULT_DELAY_S, DEFAULT_LOSS_SHARE, ROLLING_RESTART
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.choice import ChoiceDialog
 
-FAULT_WORDS: dict[str, str] = {
+FAULT_DESCRIPTIONS: dict[str, str] = {
     ROLLING_RESTART: "each member in turn, the leader last",
     FaultKind.KILL: "end its process (SIGKILL)",
     FaultKind.STOP: "shut it down gracefully (SIGTERM)",
@@ -22,8 +22,8 @@ FAULT_WORDS: dict[str, str] = {
     FaultKind.RESTART: "start it again",
     FaultKind.MUTE: "its messages to the others are lost; its HTTP stays up",
     FaultKind.DEAFEN: "the others' messages to it are lost; its HTTP stays up",
-    FaultKind.SLOW: f"its messages to the others are {USUAL_DELAY_S * 1000:g} ms late",
-    FaultKind.LOSE: f"{USUAL_LOSS * 100:g} % of the others' messages to it are lost",
+    FaultKind.SLOW: f"its messages to the others are {DEFAULT_DELAY_S * 1000:g} ms late",
+    FaultKind.LOSE: f"{DEFAULT_LOSS_SHARE * 100:g} % of the others' messages to it are lost",
 }
 
 
@@ -32,7 +32,8 @@ class FaultDialog(ChoiceDialog[tuple[str, FaultKind]]):
 
     def __init__(self, offers: tuple[tuple[str, FaultKind], ...], names: Mapping[str, str]) -> None:
         choices = tuple(
-            (f"{kind.value:<8} {name_of(node, names)}  {FAULT_WORDS[kind]}", (node, kind)) for node, kind in offers
+            (f"{kind.value:<8} {name_of(node, names)}  {FAULT_DESCRIPTIONS[kind]}", (node, kind))
+            for node, kind in offers
         )
         super().__init__("fault", "", choices)
 

@@ -14,25 +14,25 @@ from confman_tui.history.finding import Finding
 from confman_tui.results.tables.evidence import axis_lines
 from confman_tui.results.tables.findings import findings_table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.sheet import Block, Sheet, lines_of, said
+from confman_tui.tui.screens.sheet import Block, ResultDialog, table_lines, text_block
 
 
 def finding_blocks(findings: Sequence[Finding], title: str = "Checks") -> list[Block]:
     return [replace(findings_table(findings), title=title), *(partial(_evidence, one) for one in findings)]
 
 
-def _evidence(finding: Finding, width: int, look: Look) -> list[Content]:
-    notes = said(*((note, "plain") for note in finding.evidence.notes), title=f"Evidence: {finding.check}")
+def _evidence(finding: Finding, width: int, look: ThemeStyles) -> list[Content]:
+    notes = text_block(*((note, "plain") for note in finding.evidence.notes), title=f"Evidence: {finding.check}")
     axis = axis_lines(finding.evidence, width)
     return [
-        *lines_of(notes, width, look),
+        *table_lines(notes, width, look),
         *(Content.assemble((text, look.alarm if bad else look.text)) for text, bad in axis),
     ]
 
 
-class CheckDialog(Sheet):
+class CheckDialog(ResultDialog):
     """Shows the findings of ``check RUN``, by run ID."""
 
     def __init__(self, checked: Mapping[str, Sequence[Finding]], renderer: ChartRenderer) -> None:
@@ -40,7 +40,7 @@ class CheckDialog(Sheet):
         self._checked = checked
 
     def compose(self) -> ComposeResult:
-        with Box("checked again from the saved history", self.reading_keys, wide=True, id="check-text"):
+        with Box("checked again from the saved history", self.border_keys, wide=True, id="check-text"):
             yield Static(id="findings", markup=False)
 
     def show(self) -> None:

@@ -13,9 +13,9 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
-from confman_tui.cluster.states import STATE_WORDS
+from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.tui.charts.palette import STATE_GLYPHS
-from confman_tui.tui.colours import STATE_HELP, Look
+from confman_tui.tui.colours import STATE_HELP, ThemeStyles
 from confman_tui.tui.keys.table import LIVE, KeyTable
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.text import wrap
@@ -56,7 +56,7 @@ _PANE_KEYS = (
 )
 
 
-BESIDE_WIDTH = 110
+TWO_COLUMN_WIDTH = 110
 KEY_INDENT, MEANING_INDENT = 11, 26
 
 
@@ -75,7 +75,7 @@ class HelpDialog(Dialog[None]):
         self._table = table
 
     def compose(self) -> ComposeResult:
-        with Box("help", f"d manual · {self.reading_keys}", wide=True, id="help-text"), Container(id="help-columns"):
+        with Box("help", f"d manual · {self.border_keys}", wide=True, id="help-text"), Container(id="help-columns"):
             yield Static(id="help-keys", markup=False)
             yield Static(id="help-meanings", markup=False)
 
@@ -84,7 +84,7 @@ class HelpDialog(Dialog[None]):
         self.query_one("#help-text").focus()
 
     def on_resize(self, event: Resize) -> None:
-        self.query_one("#help-columns").set_class(event.size.width >= BESIDE_WIDTH, "beside")
+        self.query_one("#help-columns").set_class(event.size.width >= TWO_COLUMN_WIDTH, "beside")
         self.call_after_refresh(self._show)
 
     def _show(self) -> None:
@@ -113,14 +113,14 @@ class HelpDialog(Dialog[None]):
                 columns.entry(keys, words, self.look.strong)
         columns.heading("Nodes")
         for state, words in STATE_HELP.items():
-            columns.entry(f"{STATE_GLYPHS[state]} {STATE_WORDS[state]}", words, self.look.state(state))
+            columns.entry(f"{STATE_GLYPHS[state]} {STATE_TEXT[state]}", words, self.look.state(state))
         return columns.lines
 
 
 class _Columns:
     """Headings, and entries whose right part wraps within its own column."""
 
-    def __init__(self, look: Look, width: int, indent: int) -> None:
+    def __init__(self, look: ThemeStyles, width: int, indent: int) -> None:
         self._look = look
         self._width = width
         self._indent = indent

@@ -137,7 +137,7 @@ class ManualApp(CrashKeepingApp):
         def leave(signal_name: str) -> None:
             self.exit(EXIT_INTERRUPTED)
 
-        with signals.handled(leave, leave):
+        with signals.handle_exit_signals(leave, leave):
             code = self.run()
         if self.crash is not None:
             raise self.crash

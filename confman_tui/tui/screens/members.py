@@ -12,13 +12,13 @@ from textual.widgets import Static
 from confman_tui.results.tables.health_tables import HEALTH_TONES, findings_table, health_headline, members_table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.sheet import Sheet, said
+from confman_tui.tui.screens.sheet import ResultDialog, text_block
 from confman_tui.tui.state import UiState
 
 _OFFER = "h compares data hashes (etcd; not during a run). Each member reads its whole database."
 
 
-class MembersDialog(Sheet):
+class MembersDialog(ResultDialog):
     """Shows the health headline, the member table, and each finding with advice."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -34,18 +34,18 @@ class MembersDialog(Sheet):
         self._compare_data = compare_data
 
     def compose(self) -> ComposeResult:
-        with Box("members and health", f"h compare data · {self.reading_keys}", wide=True):
+        with Box("members and health", f"h compare data · {self.border_keys}", wide=True):
             yield Static(id="health", markup=False)
 
     def action_compare_data(self) -> None:
         """Have the members' data hashes compared."""
         self._compare_data()
 
-    def stamp(self) -> object:
+    def content_version(self) -> object:
         return self._state.health
 
     def show(self) -> None:
         if (health := self._state.health) is not None:
-            headline = said((health_headline(health), HEALTH_TONES[health.state]))
-            comparison = said((health.data_comparison or _OFFER, "plain"))
+            headline = text_block((health_headline(health), HEALTH_TONES[health.state]))
+            comparison = text_block((health.data_comparison or _OFFER, "plain"))
             self.write("health", headline, members_table(health), comparison, findings_table(health))

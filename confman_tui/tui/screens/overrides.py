@@ -52,5 +52,5 @@ class OverridesDialog(AskDialog[Settings]):
     def on_mount(self) -> None:
         self.query_one("#users").focus()
 
-    def answer(self) -> Settings:
+    def read_form(self) -> Settings:
         return from_fields({str(item.id): item.value for item in self.query(Input)})

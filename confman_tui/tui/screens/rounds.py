@@ -12,22 +12,22 @@ from textual.widgets import Static
 
 from confman_tui.results.findings import findings_of
 from confman_tui.results.graphs.of_rounds import round_graphs
-from confman_tui.results.tables.drill_table import returns_table, rounds_table
+from confman_tui.results.tables.drill_table import recovery_table, rounds_table
 from confman_tui.results.tables.run_tables import verification_table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import bars
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.findings import finding_blocks
-from confman_tui.tui.screens.sheet import Sheet, said
+from confman_tui.tui.screens.sheet import ResultDialog, text_block
 from confman_tui.tui.state import UiState
 from confman_tui.tui.verdict import sentence
 
-MOST_STRIPS = 10
+MAX_ROUND_GRAPHS = 10
 """Only the latest rounds get a graph: more would be too small to read."""
 
 
-class RoundsDialog(Sheet):
+class RoundsDialog(ResultDialog):
     """Shows a drill's rounds and verdict, updating while the drill runs."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("v", "dismiss_dialog", "Close", show=False, id="rounds")]
@@ -37,13 +37,13 @@ class RoundsDialog(Sheet):
         self._state = state
 
     def compose(self) -> ComposeResult:
-        with Box("election drill", self.reading_keys, wide=True, id="rounds-text"):
+        with Box("election drill", self.border_keys, wide=True, id="rounds-text"):
             yield Static(id="verdict", markup=False)
             yield Static(id="rounds", markup=False)
             yield Container(id="graphs")
             yield Static(id="rest", markup=False)
 
-    def stamp(self) -> object:
+    def content_version(self) -> object:
         return len(self._state.drill_rounds), self._state.drill_ended
 
     def show(self) -> None:
@@ -51,15 +51,15 @@ class RoundsDialog(Sheet):
         if any(one.rolling for one in done):
             self.query_one(Box).border_title = "rolling restart"
         if ended is None:
-            self.write("verdict", said((f"{len(done)} of {done[-1].total if done else 0} rounds done", "plain")))
+            self.write("verdict", text_block((f"{len(done)} of {done[-1].total if done else 0} rounds done", "plain")))
         else:
-            self.write("verdict", said(sentence(ended), *((one.text, "warn") for one in ended.reasons)))
+            self.write("verdict", text_block(sentence(ended), *((one.text, "warn") for one in ended.reasons)))
             self.write(
                 "rest",
                 *finding_blocks(findings_of(ended)),
                 verification_table(ended.verification, name),
-                said((ended.verdict, "plain")),
+                text_block((ended.verdict, "plain")),
             )
         judged = [(str(one.number), one.election) for one in done if one.judged and one.election is not None]
-        self.write("rounds", rounds_table(done, name), returns_table(done, name), partial(bars, judged))
-        self.draw(round_graphs(done[-MOST_STRIPS:]))
+        self.write("rounds", rounds_table(done, name), recovery_table(done, name), partial(bars, judged))
+        self.draw(round_graphs(done[-MAX_ROUND_GRAPHS:]))

@@ -13,18 +13,18 @@ from textual.widgets import Static
 from confman_tui.results.formatting import milliseconds
 from confman_tui.results.graphs.of_series import series_graphs
 from confman_tui.results.tables.model import Table
-from confman_tui.results.tables.series_table import noise_lines, steps_table, stop_words, verdict_of
+from confman_tui.results.tables.series_table import noise_lines, series_metric_texts, steps_table, stopped_early_text
 from confman_tui.session.events import Phase
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.sheet import Sheet, said
+from confman_tui.tui.screens.sheet import ResultDialog, text_block
 from confman_tui.tui.state import UiState
 from confman_tui.tui.text import clean
 from confman_tui.tui.verdict import sentence
 
 
-class SeriesDialog(Sheet):
+class SeriesDialog(ResultDialog):
     """Shows the running or last series, updating while it runs."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -37,19 +37,19 @@ class SeriesDialog(Sheet):
         self._state = state
 
     def compose(self) -> ComposeResult:
-        with Box("", self.reading_keys, wide=True, id="series-text"):
+        with Box("", self.border_keys, wide=True, id="series-text"):
             yield Static(id="verdict", markup=False)
             yield Container(id="graphs")
             yield Static(id="rest", markup=False)
 
-    def stamp(self) -> object:
-        return self._state.series, self._trial_words()
+    def content_version(self) -> object:
+        return self._state.series, self._trial_text()
 
     async def action_stop_search(self) -> None:
-        if self._state.searching:
+        if self._state.searching_capacity:
             await self.app.run_action("stop")
 
-    def _trial_words(self) -> str:
+    def _trial_text(self) -> str:
         """Describe the capacity trial in progress; return an empty string if there is none."""
         state, series = self._state, self._state.series
         if series is None or (found := series.capacity) is None or found.next_rate is None:
@@ -58,7 +58,7 @@ class SeriesDialog(Sheet):
         if state.phase is Phase.RUNNING and row is not None and row.sample is not None:
             doing = "warming up" if row.sample.warmup else f"p99 now {milliseconds(row.sample.p99_us)} ms"
         trial = f"trial {len(found.trials) + 1}: {found.next_rate:,} {found.unit}"
-        return f"{trial} · {doing} · {shown_key('stop', state.keys)} stops"
+        return f"{trial} · {doing} · {shown_key('stop', state.keymap)} stops"
 
     def show(self) -> None:
         series = self._state.series
@@ -66,16 +66,18 @@ class SeriesDialog(Sheet):
             return
         self.query_one(Box).border_title = Content(clean(series.title))
         done, wanted = len(series.points), len(series.wanted)
-        if (found := series.capacity) is not None and self._state.searching:
+        if (found := series.capacity) is not None and self._state.searching_capacity:
             so_far = f"{found.rps:,} {found.unit} sustained so far" if found.rps else "looking for the highest rate"
-            self.write("verdict", said((f"{so_far} at {found.objective}", "plain"), (self._trial_words(), "warn")))
+            self.write("verdict", text_block((f"{so_far} at {found.objective}", "plain"), (self._trial_text(), "warn")))
         elif found is not None:
-            self.write("verdict", said(sentence(series) if series.points else (found.cut_short, "warn")))
+            self.write("verdict", text_block(sentence(series) if series.points else (found.cut_short, "warn")))
         elif done < wanted and not series.stopped_early:
-            so_far = "; ".join(verdict_of(series))
-            self.write("verdict", said((so_far, "plain"), (f"{done} of {wanted} steps done", "warn")))
+            so_far = "; ".join(series_metric_texts(series))
+            self.write("verdict", text_block((so_far, "plain"), (f"{done} of {wanted} steps done", "warn")))
         else:
-            self.write("verdict", said(sentence(series), (stop_words(series) * series.stopped_early, "warn")))
+            self.write(
+                "verdict", text_block(sentence(series), (stopped_early_text(series) * series.stopped_early, "warn"))
+            )
         self.draw(series_graphs(series))
         notes = Table("", (), (), (*noise_lines(series), *series.files))
         self.write("rest", *(steps_table(series, name) for name in series.scenarios), notes)

@@ -15,12 +15,12 @@ class TierDialog(ChoiceDialog[str]):
         super().__init__(
             "tier",
             "Another tier's data is seeded after the present one's has been removed.",
-            tuple((_words(tier, present), tier.name) for tier in TIERS.values()),
+            tuple((_tier_label(tier, present), tier.name) for tier in TIERS.values()),
             names.index(present) if present in names else 0,
         )
 
 
-def _words(tier: Tier, present: str) -> str:
+def _tier_label(tier: Tier, present: str) -> str:
     keys = numbers.count(tier.keys)
     mark = " · in use" if tier.name == present else ""
     return f"{tier.name:<8}{tier.namespaces:>3} namespaces × {tier.keys_per_namespace:>3} keys = {keys:>6} keys{mark}"

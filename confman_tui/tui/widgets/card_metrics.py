@@ -6,18 +6,18 @@ from textual.content import Content
 
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import Part, clean, fit, line
 
-LATELY_S = 4.0
+DURATIONS_WINDOW_S = 4.0
 """Durations are from the latest scrape and those that ended up to this long before it, in seconds."""
-NEWS_S = 60.0
+COUNTS_WINDOW_S = 60.0
 """Campaigns, pre-votes and snapshots are shown for this long."""
 STALE_S = 15.0
 """After this long without a successful scrape nothing is shown."""
 
 
-def metrics_line(history: MetricsHistory, node: str, now: float, width: int, look: Look) -> Content | None:
+def metrics_line(history: MetricsHistory, node: str, now: float, width: int, look: ThemeStyles) -> Content | None:
     """Return a node's metrics line, or None if the node has not been scraped yet or has nothing to report."""
     latest = history.latest(node)
     if latest is None:
@@ -28,7 +28,10 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
     if until is None or now - until > STALE_S:
         return None
     parts = []
-    lately, minute = history.activity(node, until - LATELY_S, until), history.activity(node, now - NEWS_S, now)
+    lately, minute = (
+        history.activity(node, until - DURATIONS_WINDOW_S, until),
+        history.activity(node, now - COUNTS_WINDOW_S, now),
+    )
     if lately is not None:
         parts += [_durations("heartbeat", lately.heartbeats, 0, look), _durations("fsync", lately.flushes, 2, look)]
         parts.append(Part(f"{lately.pending} pending" if lately.pending else "", look.text, 5))
@@ -40,7 +43,7 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
     return line(width, parts, gap=" · ") if any(part.text for part in parts) else None
 
 
-def _durations(what: str, found: Durations, rank: int, look: Look) -> Part:
+def _durations(what: str, found: Durations, rank: int, look: ThemeStyles) -> Part:
     """Return ``fsync 3.2 ms, max ≤ 25`` or ``…, p99 9.1``; the short form of a slow value omits the mean."""
     if found.mean_ms is None:
         return Part("")

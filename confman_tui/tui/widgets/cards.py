@@ -10,14 +10,14 @@ from textual.content import Content
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.health.model import Problem
-from confman_tui.cluster.states import FAILED_STATES, STATE_WORDS, NodeState, NodeView
+from confman_tui.cluster.states import FAILED_STATES, STATE_TEXT, NodeState, NodeView
 from confman_tui.results.formatting import short_node
-from confman_tui.settings.fault_kinds import DONE, amount_words
-from confman_tui.settings.values import size_words
+from confman_tui.settings.fault_kinds import PAST_TENSE, format_amount
+from confman_tui.settings.values import format_size
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.charts.spark import sparkline
-from confman_tui.tui.colours import STATE_HELP, Look
+from confman_tui.tui.colours import STATE_HELP, ThemeStyles
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.layout import CardStyle
 from confman_tui.tui.node_names import name_of
@@ -25,11 +25,11 @@ from confman_tui.tui.text import Part, clean, fit, line
 from confman_tui.tui.widgets.card_metrics import metrics_line
 from confman_tui.tui.widgets.lines import Lines
 
-_SERVING_WORD = {NodeState.LEADER: "LEADER"}
+_STATE_LABEL_OVERRIDES = {NodeState.LEADER: "LEADER"}
 _UNDONE = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTART})
 HEAD_WIDTH, ALIGNED_WIDTH = 22, 76
 """From `ALIGNED_WIDTH` on, one-line cards pad their heading to `HEAD_WIDTH`, so that the details line up."""
-LEAST_SPARK = 8
+MIN_SPARKLINE_WIDTH = 8
 """The node's CPU use is hidden if it would leave the sparkline fewer cells."""
 KEEP_UNDONE_S = 30.0
 
@@ -51,26 +51,26 @@ class NodeCard(Lines):
             self.style_name = style
             self.set_class(style is CardStyle.FULL, "full")
         if style is CardStyle.FULL:
-            self._dress(frame)
+            self._update_border(frame)
         elif self._border_color:
             self._border_color = ""
             self.styles.border = None
-        self._explain(frame)
+        self._update_tooltip(frame)
         self.redraw()
 
-    def _explain(self, frame: Frame) -> None:
+    def _update_tooltip(self, frame: Frame) -> None:
         view = self._view(frame)
-        words = f"{clean(self.node, 80)}: {STATE_WORDS[view.state]} ({STATE_HELP[view.state]})"
+        words = f"{clean(self.node, 80)}: {STATE_TEXT[view.state]} ({STATE_HELP[view.state]})"
         if why := _why_failed(frame, view):
             words += f". {why}"
         if str(self.tooltip) != words:
             self.tooltip = Content(words)
 
-    def _dress(self, frame: Frame) -> None:
+    def _update_border(self, frame: Frame) -> None:
         view, look = self._view(frame), self.look
         color = look.state(view.state)
         loud = view.state not in (NodeState.FOLLOWER, NodeState.UNKNOWN)
-        title = Content.assemble((f" {_head(view, frame)} ", f"bold {color}" if loud else f"bold {look.text}"))
+        title = Content.assemble((f" {_heading(view, frame)} ", f"bold {color}" if loud else f"bold {look.text}"))
         if self._title is None or not title.is_same(self._title):
             self._title = title
             self.border_title = title
@@ -90,28 +90,30 @@ class NodeCard(Lines):
                     return node
         return NodeView(self.node)
 
-    def build(self, width: int, height: int, look: Look) -> Sequence[Content]:
+    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         frame = self._frame
         if frame is None:
             return ()
         view = self._view(frame)
         if self.style_name is CardStyle.FULL:
-            return self._full(frame, view, width, height, look)
+            return self._full_card_lines(frame, view, width, height, look)
         color = f"bold {look.state(view.state)}"
         if self.style_name is CardStyle.CHIP:
-            glyph, word = STATE_GLYPHS[view.state], STATE_WORDS[view.state]
+            glyph, word = STATE_GLYPHS[view.state], STATE_TEXT[view.state]
             name = name_of(self.node, frame.state.names)
             return (line(width, [Part(f"{glyph} {name}", color), Part(word, look.state(view.state), 1)], gap=" "),)
         return (self._line(frame, view, width, look),)
 
-    def _full(self, frame: Frame, view: NodeView, width: int, height: int, look: Look) -> Sequence[Content]:
+    def _full_card_lines(
+        self, frame: Frame, view: NodeView, width: int, height: int, look: ThemeStyles
+    ) -> Sequence[Content]:
         first = line(width, _facts(frame, view, look), gap=" · ")
         latency, cpu = _latency(view), _cpu(frame, self.node)
-        if cpu and width - len(latency) - len(cpu) - 5 >= LEAST_SPARK:
+        if cpu and width - len(latency) - len(cpu) - 5 >= MIN_SPARKLINE_WIDTH:
             latency = f"{latency} · {cpu}"
-        spark = sparkline(tuple(frame.history.health(self.node)), max(0, width - len(latency) - 2))
+        spark = sparkline(tuple(frame.history.last_minute_polls(self.node)), max(0, width - len(latency) - 2))
         second = Content.assemble((f"{latency}  ", look.text), (spark, look.state(view.state)))
-        done = _done(frame, self.node)
+        done = _last_fault_text(frame, self.node)
         error = _why_failed(frame, view)
         third = Content.assemble((fit(error, width), look.dim)) if error else second
         mark = Content.assemble((fit(f"⚑ {done}", width), f"bold {look.warn}")) if done else None
@@ -123,24 +125,26 @@ class NodeCard(Lines):
         lines += [extra for extra in extras if extra is not None]
         return [*lines, Content("")][:height]
 
-    def _line(self, frame: Frame, view: NodeView, width: int, look: Look) -> Content:
-        done = _done(frame, self.node)
-        head = _head(view, frame)
+    def _line(self, frame: Frame, view: NodeView, width: int, look: ThemeStyles) -> Content:
+        done = _last_fault_text(frame, self.node)
+        head = _heading(view, frame)
         if width >= ALIGNED_WIDTH:
             head = head.ljust(HEAD_WIDTH)
         parts = [Part(head, f"bold {look.state(view.state)}", 0)]
         parts += [Part(part.text, part.style, part.rank + 1, part.short) for part in _facts(frame, view, look)]
-        if (notice := frame.state.ended_by_itself.get(view.node)) is not None:
+        if (notice := frame.state.crashed_nodes.get(view.node)) is not None:
             parts.append(Part(clean(notice.word), look.text, 2))
         if done:
-            kind = frame.state.done_to[self.node].kind
-            short = "losing" if kind is FaultKind.LOSE else DONE[kind]
+            kind = frame.state.last_fault[self.node].kind
+            short = "losing" if kind is FaultKind.LOSE else PAST_TENSE[kind]
             parts.append(Part(f"⚑ {done}", f"bold {look.warn}", 3, f"⚑ {short}"))
         right = []
         if view.state not in FAILED_STATES:
             right = [Part(_cpu(frame, self.node), look.dim, 5)]
             right.append(Part(_latency(view), look.text, 4))
-            right.append(Part(sparkline(tuple(frame.history.health(self.node)), 10), look.state(view.state), 6))
+            right.append(
+                Part(sparkline(tuple(frame.history.last_minute_polls(self.node)), 10), look.state(view.state), 6)
+            )
         return line(width, parts, right)
 
 
@@ -148,16 +152,16 @@ def _why_failed(frame: Frame, view: NodeView) -> str:
     """Return why a node gives no valid response: its process's exit if known, else the last error."""
     if view.state not in FAILED_STATES:
         return ""
-    notice = frame.state.ended_by_itself.get(view.node)
+    notice = frame.state.crashed_nodes.get(view.node)
     return clean(notice.word if notice is not None else view.detail, 300)
 
 
-def _head(view: NodeView, frame: Frame) -> str:
-    word = _SERVING_WORD.get(view.state, STATE_WORDS[view.state])
+def _heading(view: NodeView, frame: Frame) -> str:
+    word = _STATE_LABEL_OVERRIDES.get(view.state, STATE_TEXT[view.state])
     return f"{STATE_GLYPHS[view.state]} {name_of(view.node, frame.state.names)}  {word}"
 
 
-def _facts(frame: Frame, view: NodeView, look: Look) -> list[Part]:
+def _facts(frame: Frame, view: NodeView, look: ThemeStyles) -> list[Part]:
     """Return a node's readiness, term, vitals and time in its state, ranked by importance."""
     parts = []
     term = Part(f"term {view.term}", look.term(view.term), 1) if view.term is not None else Part("")
@@ -181,7 +185,7 @@ def _facts(frame: Frame, view: NodeView, look: Look) -> list[Part]:
     return parts
 
 
-def _vitals(frame: Frame, node: str, look: Look) -> list[Part]:
+def _vitals(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
     """Return alarms, replication lag and database size, where reported. Parts with a finding are dropped last."""
     health = frame.state.health
     if health is None or (member := health.member(node)) is None:
@@ -189,7 +193,7 @@ def _vitals(frame: Frame, node: str, look: Look) -> list[Part]:
     problems = {finding.kind for finding in health.findings if finding.subject == member.name}
     texts = {
         Problem.LAG: "" if member.lag_entries is None else f"lag {member.lag_entries:,}",
-        Problem.QUOTA: "" if member.db_bytes is None else f"db {size_words(member.db_bytes)}",
+        Problem.QUOTA: "" if member.db_bytes is None else f"db {format_size(member.db_bytes)}",
         Problem.SLOW_FSYNC: "slow fsync" if Problem.SLOW_FSYNC in problems else "",
     }
     if Problem.QUOTA in problems:
@@ -220,18 +224,18 @@ def _cpu(frame: Frame, node: str) -> str:
     return f"cpu {numbers.per_cent(cpu)}" if cpu is not None else ""
 
 
-def _done(frame: Frame, node: str) -> str:
+def _last_fault_text(frame: Frame, node: str) -> str:
     """Return a text like ``killed by you 00:12 ago``; an undone fault is shown only for a while."""
-    fault = frame.state.done_to.get(node)
+    fault = frame.state.last_fault.get(node)
     if fault is None:
         return ""
     ago = max(0.0, frame.now - fault.at)
     if fault.kind in _UNDONE and ago > KEEP_UNDONE_S:
         return ""
-    amount = amount_words(fault.kind, fault.amount)
+    amount = format_amount(fault.kind, fault.amount)
     if fault.kind is FaultKind.PARTITION:
         amount = f"from {name_of(fault.peer, frame.state.names)}"
-    done = DONE[fault.kind] + (f" {amount}" if amount else "")
+    done = PAST_TENSE[fault.kind] + (f" {amount}" if amount else "")
     return f"{done} by {clean(fault.by, 20)} {numbers.minutes(ago)} ago"
 
 

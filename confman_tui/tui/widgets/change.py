@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from confman_tui.results.model import Change, ScenarioResult
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 
-MOST = 999
+MAX_PERCENT = 999
 
 
 def change_of(result: ScenarioResult | None) -> Change | None:
@@ -16,10 +16,10 @@ def change_of(result: ScenarioResult | None) -> Change | None:
     return next((change for change in comparison.changes if change.measure == "rps"), None)
 
 
-def change_words(change: Change) -> str:
+def format_change(change: Change) -> str:
     """Return a text like ``+4 %``, after an arrow if the change is more than noise."""
     per_cent = round(change.change * 100)
-    text = "±0 %" if per_cent == 0 else f">+{MOST} %" if per_cent > MOST else f"{per_cent:+d} %"
+    text = "±0 %" if per_cent == 0 else f">+{MAX_PERCENT} %" if per_cent > MAX_PERCENT else f"{per_cent:+d} %"
     return f"{'↑' if per_cent > 0 else '↓'}{text}" if per_cent and beyond_noise(change) else text
 
 
@@ -28,7 +28,7 @@ def beyond_noise(change: Change) -> bool:
     return change.within_noise is False
 
 
-def change_style(change: Change, look: Look) -> str:
+def change_style(change: Change, look: ThemeStyles) -> str:
     if not beyond_noise(change):
         return look.dim
     return f"bold {look.good if change.change > 0 else look.alarm}"

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from textual.content import Content
 
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_card import one_line, seconds_of
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.table import shown_key
@@ -23,23 +23,23 @@ class ElectionsPane(FrameLines):
 
     def show(self, frame: Frame) -> None:
         state = frame.state
-        stamp = (state.election_now, state.elections[-1] if state.elections else None, len(state.elections))
-        if state.election_now is not None or stamp != self._stamp:
+        stamp = (state.ongoing_election, state.elections[-1] if state.elections else None, len(state.elections))
+        if state.ongoing_election is not None or stamp != self._stamp:
             self._stamp = stamp
             super().show(frame)
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: Look) -> Sequence[Content]:
+    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         held = (election for election in state.elections if not election.stalled)
         done = sorted(held, key=lambda election: election.origin, reverse=True)[:height]
         whole_s = max(map(seconds_of, done), default=0.0)
         lines = []
-        if state.election_now is not None:
-            whole_s = max(whole_s, frame.now - state.election_now.origin)
-            lines.append(one_line(state.election_now, state.names, width, look, whole_s=whole_s, now=frame.now))
-        lines += [one_line(election, state.names, width, look, whole_s=whole_s) for election in done]
+        if state.ongoing_election is not None:
+            whole_s = max(whole_s, frame.now - state.ongoing_election.origin)
+            lines.append(one_line(state.ongoing_election, state.names, width, look, full_bar_s=whole_s, now=frame.now))
+        lines += [one_line(election, state.names, width, look, full_bar_s=whole_s) for election in done]
         if not lines:
-            kill, drill = (shown_key(action, state.keys) for action in ("kill", "drill"))
+            kill, drill = (shown_key(action, state.keymap) for action in ("kill", "drill"))
             way = (
                 ""
                 if state.replayed or state.watched is not None

@@ -8,7 +8,7 @@ from itertools import count
 from typing import Any, ClassVar
 
 from confman_tui.results.graphs import model
-from confman_tui.tui.charts.axis import TimeAxis, span_words
+from confman_tui.tui.charts.axis import TimeAxis, format_span
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot
 from confman_tui.tui.charts.health import HealthPlot
 from confman_tui.tui.charts.heartbeats import HeartbeatPlot
@@ -41,7 +41,7 @@ class Graph(PictureWidget):
         self._empty_text = empty_text
         self._key = f"graph-{next(_keys)}"
         self._build: Build | None = None
-        self._asked: GraphSpec | None = None
+        self._requested_spec: GraphSpec | None = None
 
     @property
     def legend(self) -> tuple[LegendItem, ...]:
@@ -61,37 +61,37 @@ class Graph(PictureWidget):
         self.show(self._build)
 
     def on_unmount(self) -> None:
-        self._renderer.forget(self._key)
+        self._renderer.cancel(self._key)
 
     def show(self, build: Build | None) -> None:
         """Request the drawing that ``build`` describes, unless the widget is hidden or nothing changed."""
         self._build = build
-        if not self.seen:
+        if not self.is_drawable:
             return
         width, height = self.size
         spec = build(width, height) if build is not None else None
-        if spec is None or spec == self._asked or self._titles is None:
+        if spec is None or spec == self._requested_spec or self._titles is None:
             self._set_legend()
         if spec is None:
-            if self._asked is not None or not self._rows or len(self._rows) != height:
-                self._renderer.forget(self._key)
-            self._asked = None
-            self._paint_words(width, height)
-        elif spec != self._asked:
-            self._asked = spec
-            answer = partial(self.paint, roles=[_styled(role) for role in spec.roles()], size=self.size)
+            if self._requested_spec is not None or not self._rows or len(self._rows) != height:
+                self._renderer.cancel(self._key)
+            self._requested_spec = None
+            self._paint_placeholder(width, height)
+        elif spec != self._requested_spec:
+            self._requested_spec = spec
+            answer = partial(self.paint, roles=[_with_emphasis(role) for role in spec.roles()], size=self.size)
             self._renderer.request(self._key, spec, answer)
 
     def on_painted(self) -> None:
         """Show the legend along with its graph: separate changes would make Textual compose the screen twice."""
         self._set_legend()
 
-    def _paint_words(self, width: int, height: int) -> None:
+    def _paint_placeholder(self, width: int, height: int) -> None:
         lines = self._long_text.split("\n")
         if not self._long_text or len(lines) > height or max(map(len, lines)) > width:
             lines = [line for line in self._empty_text.split("\n") if len(line) <= width][:height]
         above = (height - len(lines)) // 2
-        style = self.number("dim")
+        style = self.role_number("dim")
         rows: list[Row] = [[" " * width, style] for _ in range(height)]
         for y, line in enumerate(lines, above):
             rows[y] = [line.center(width), style]
@@ -109,7 +109,7 @@ class Graph(PictureWidget):
         self.set_borders([(self.title, "")], subtitle)
 
 
-def _styled(role: str) -> str:
+def _with_emphasis(role: str) -> str:
     return f"{role} bold" if role.startswith("term") or role == "p99" else role
 
 
@@ -117,14 +117,14 @@ class TimeGraph(Graph):
     """A graph on the dashboard's time axis. Pass the result of `builder_for` to `show`."""
 
     PLOT: ClassVar[type[TimePlot]]
-    MERGED: ClassVar[str]
+    AGGREGATE: ClassVar[str]
     """How the seconds behind one point are combined, for the title: mean, worst or max."""
 
     def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
         super().__init__(renderer, **options)
         self.plot = self.PLOT()
 
-    def over(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
+    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
         """Return the function that builds this period's spec. ``names`` maps base URLs to short names."""
         self.plot.names = names
         return partial(self.plot.spec, axis, history)
@@ -135,8 +135,8 @@ class TimeGraph(Graph):
 
     @property
     def title(self) -> str:
-        seconds = self.plot.seconds
-        return self.TITLE if seconds <= 1 else f"{self.TITLE}, {self.MERGED} of {span_words(seconds)}"
+        seconds = self.plot.seconds_per_point
+        return self.TITLE if seconds <= 1 else f"{self.TITLE}, {self.AGGREGATE} of {format_span(seconds)}"
 
 
 class ThroughputGraph(TimeGraph):
@@ -144,16 +144,16 @@ class ThroughputGraph(TimeGraph):
 
     TITLE = "throughput · requests/s"
     PLOT = ThroughputPlot
-    MERGED = "mean"
+    AGGREGATE = "mean"
 
     def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
         super().__init__(renderer, **options)
         self.idle_texts = self._empty_text, self._long_text
 
-    def over(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
+    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
         """Return the spec builder, hiding the scenario menu during a run so that it can't flash up at the start."""
         self._empty_text, self._long_text = self.idle_texts if axis.origin is None else ("no request yet", "")
-        return super().over(axis, history, names)
+        return super().builder_for(axis, history, names)
 
 
 class LatencyGraph(TimeGraph):
@@ -161,9 +161,9 @@ class LatencyGraph(TimeGraph):
 
     TITLE = "latency · ms, log"
     PLOT = LatencyPlot
-    MERGED = "worst"
+    AGGREGATE = "worst"
     plot: LatencyPlot
-    more_key = ""
+    percentiles_key = ""
 
     def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
         super().__init__(renderer, **options)
@@ -174,14 +174,14 @@ class LatencyGraph(TimeGraph):
     def legend(self) -> tuple[LegendItem, ...]:
         if self._idle:
             return self._health.legend
-        offers = self.more_key and self.plot.legend and not self.plot.all_lines
-        return (*self.plot.legend, (self.more_key, "adds p95, max", "dim")) if offers else self.plot.legend
+        offers = self.percentiles_key and self.plot.legend and not self.plot.all_percentiles
+        return (*self.plot.legend, (self.percentiles_key, "adds p95, max", "dim")) if offers else self.plot.legend
 
     @property
     def title(self) -> str:
         return self._health.TITLE if self._idle else super().title
 
-    def over(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
+    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
         """Return the spec builder, which falls back to health check latency in a period without requests."""
         self._health.names = names
 
@@ -199,14 +199,14 @@ class HeartbeatGraph(TimeGraph):
 
     TITLE = "slowest heartbeat and WAL fsync · ms, log"
     PLOT = HeartbeatPlot
-    MERGED = "worst"
+    AGGREGATE = "worst"
 
 
 class VitalGraph(TimeGraph):
     """The graph of one cluster health metric."""
 
     PLOT = VitalPlot
-    MERGED = "max"
+    AGGREGATE = "max"
 
     def __init__(self, renderer: ChartRenderer, vital: Vital) -> None:
         super().__init__(renderer, empty_text=vital.empty_text)

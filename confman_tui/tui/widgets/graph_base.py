@@ -12,26 +12,26 @@ from textual.strip import Strip
 from textual.style import Style as VisualStyle
 
 from confman_tui.tui.charts.palette import role_colors, term_color
-from confman_tui.tui.charts.strips import Picture, Row
-from confman_tui.tui.textual_hacks import OwnCells
+from confman_tui.tui.charts.strips import Row, StripCache
+from confman_tui.tui.textual_hacks import DirectCellsWidget
 
 TitlePart = tuple[str, str]
 """(text, role): a piece of a border's title; role "" is the border's own colour."""
 
 
-class PictureWidget(OwnCells):
+class PictureWidget(DirectCellsWidget):
     """Base of the graphs and the timeline: shows rows of (text, role number) in the current theme's colours. A role is
     a name from `palette.role_colors` or `palette.term_role`, plus any of ``bold``, ``reverse``, ``dim``."""
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
-        self._picture = Picture()
-        self._numbers: dict[str, int] = {}
+        self._strip_cache = StripCache()
+        self._role_numbers: dict[str, int] = {}
         self._rows: list[Row] = []
         self._styles: list[Style] = []
         self._styled_for: tuple[object, ...] = ()
         self._titles: tuple[tuple[TitlePart, ...], tuple[TitlePart, ...]] | None = None
-        self._quiet = False
+        self._suppress_refresh = False
 
     def on_mount(self) -> None:
         # Textual calls the handler of each class, also where a subclass has one.
@@ -43,12 +43,12 @@ class PictureWidget(OwnCells):
             self.set_borders(*titles)
 
     @property
-    def seen(self) -> bool:
+    def is_drawable(self) -> bool:
         """Whether the widget is visible and not below a dialog, where a change would rewrite the whole screen."""
         return self.is_attached and bool(self.size) and self.is_on_screen and self.screen.is_current
 
-    def number(self, role: str) -> int:
-        return self._numbers.setdefault(role, len(self._numbers))
+    def role_number(self, role: str) -> int:
+        return self._role_numbers.setdefault(role, len(self._role_numbers))
 
     def paint(self, rows: Sequence[Row], roles: Sequence[str] | None = None, size: Size | None = None) -> None:
         """Show these rows, unless they were drawn for an outdated ``size``. Their style numbers are indexes into
@@ -56,10 +56,10 @@ class PictureWidget(OwnCells):
         if size is not None and size != self.size:
             return
         if roles is not None:
-            numbers = [self.number(role) for role in roles]
+            numbers = [self.role_number(role) for role in roles]
             rows = [[numbers[int(part)] if at % 2 else part for at, part in enumerate(row)] for row in rows]
         self._rows = list(rows)
-        changed = self._picture.update(self._rows, self._current_styles(), self.size.width)
+        changed = self._strip_cache.update(self._rows, self._current_styles(), self.size.width)
         if changed is None:
             super().refresh()
         elif changed:
@@ -73,7 +73,7 @@ class PictureWidget(OwnCells):
     def render_line(self, y: int) -> Strip:
         self.forget_dirty_regions()
         self._restyle()
-        strip = self._picture.line(y)
+        strip = self._strip_cache.line(y)
         return Strip.blank(self.size.width, self.visual_style.rich_style) if strip is None else strip
 
     @property
@@ -87,17 +87,17 @@ class PictureWidget(OwnCells):
         return role_colors(self.dark).get(words[0], role_colors(self.dark)["text"])
 
     def _restyle(self) -> None:
-        if self._rows and self._styled_for != self._look():
-            self._picture.update(self._rows, self._current_styles(), self.size.width)
+        if self._rows and self._styled_for != self._style_inputs():
+            self._strip_cache.update(self._rows, self._current_styles(), self.size.width)
 
-    def _look(self) -> tuple[object, ...]:
-        return (self.app.theme, self.visual_style.rich_style, len(self._numbers))
+    def _style_inputs(self) -> tuple[object, ...]:
+        return (self.app.theme, self.visual_style.rich_style, len(self._role_numbers))
 
     def _current_styles(self) -> list[Style]:
-        look = self._look()
+        look = self._style_inputs()
         if look != self._styled_for:
             base = self.visual_style.rich_style
-            self._styles = [base + self._role_style(role) for role in self._numbers]
+            self._styles = [base + self._role_style(role) for role in self._role_numbers]
             self._styled_for = look
         return self._styles
 
@@ -115,12 +115,12 @@ class PictureWidget(OwnCells):
         if titles == self._titles:
             return
         before, self._titles = self._titles, titles
-        self._quiet = True
+        self._suppress_refresh = True
         try:
             self.border_title = self._content(title)
             self.border_subtitle = self._content(subtitle)
         finally:
-            self._quiet = False
+            self._suppress_refresh = False
         if not self.is_attached:
             return
         width = self.outer_size.width
@@ -141,6 +141,6 @@ class PictureWidget(OwnCells):
 
     def refresh(self, *regions: Region, **options: Any) -> Self:
         """Refresh as `Widget.refresh` does, except while a border's text is being set."""
-        if self._quiet:
+        if self._suppress_refresh:
             return self
         return super().refresh(*regions, **options)

@@ -9,7 +9,7 @@ from textual.content import Content
 from confman_tui.cluster.health.model import ClusterHealth, Health, Problem
 from confman_tui.results.tables.health_tables import HEALTH_TONES, tolerance_text
 from confman_tui.tui import status
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.text import Part, line
@@ -19,23 +19,23 @@ from confman_tui.tui.widgets.lines import FrameLines
 class Header(FrameLines):
     """The header; its second line starts with the most important fact."""
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: Look) -> Sequence[Content]:
+    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         name = Part("confman-tui", f"bold {look.accent}", 1)
         if frame.replay is not None:
-            name = status.replay(frame.replay, look)
+            name = status.replay_badge(frame.replay, look)
         own = status.generator(frame, look) if state.watched is None else []
         health = _health(state.health, look)
-        first = line(width, [name, *health, *status.cluster(state, look), *status.watch(state, look)], own)
+        first = line(width, [name, *health, *status.cluster(state, look), *status.polling_interval(state, look)], own)
         right = status.activity(frame, look, width)
-        if frame.held is not None:
-            behind = "1 event" if frame.held == 1 else f"{frame.held} events"
-            held = f" ‖ view held · {behind} behind · {shown_key('hold', frame.state.keys)} resumes "
+        if frame.events_behind is not None:
+            behind = "1 event" if frame.events_behind == 1 else f"{frame.events_behind} events"
+            held = f" ‖ view held · {behind} behind · {shown_key('hold', frame.state.keymap)} resumes "
             right = [Part(held, look.pill(look.warn), 1, f" ‖ held · {behind} behind ")]
-        left = [status.writes(frame, look), status.leadership(state, look)]
+        left = [status.writes_badge(frame, look), status.leadership(state, look)]
         if state.watched is not None:
-            left, right = [status.led(state.watched, frame, look)], [status.elections(state.watched, look)]
-        if state.health is not None and (blocked := _blocked(state.health, look)) is not None:
+            left, right = [status.leader_badge(state.watched, frame, look)], [status.elections(state.watched, look)]
+        if state.health is not None and (blocked := _unavailable_badge(state.health, look)) is not None:
             left = [blocked, status.leadership(state, look)]
         if height == 1 and frame.replay is not None:
             left = [name, *left]
@@ -43,7 +43,7 @@ class Header(FrameLines):
         return (first, second) if height > 1 else (second,)
 
 
-def _health(health: ClusterHealth | None, look: Look) -> list[Part]:
+def _health(health: ClusterHealth | None, look: ThemeStyles) -> list[Part]:
     if health is None:
         return []
     glyph = {Health.HEALTHY: "●", Health.DEGRADED: "▲", Health.UNAVAILABLE: "✕"}[health.state]
@@ -53,7 +53,7 @@ def _health(health: ClusterHealth | None, look: Look) -> list[Part]:
     return [Part(f"{word}, {tolerance_text(health)}", style, 0, word, 6)]
 
 
-def _blocked(health: ClusterHealth, look: Look) -> Part | None:
+def _unavailable_badge(health: ClusterHealth, look: ThemeStyles) -> Part | None:
     """Return a badge if the cluster is unavailable although it has a leader, else None."""
     if health.state is not Health.UNAVAILABLE or health.findings[0].kind in (Problem.NO_LEADER, Problem.NO_QUORUM):
         return None

@@ -10,7 +10,7 @@ from textual.content import Content
 from textual.events import Click, Leave, MouseMove
 from textual.message import Message
 
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.widgets.lines import Lines
 
@@ -30,7 +30,7 @@ class KeyBar(Lines):
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self._hints: tuple[KeyHint, ...] = ()
-        self._spots: list[tuple[int, int, int, KeyHint]] = []
+        self._click_areas: list[tuple[int, int, int, KeyHint]] = []
         """(row, first cell, cell after the last, entry)."""
 
     def show(self, hints: tuple[KeyHint, ...]) -> None:
@@ -38,9 +38,9 @@ class KeyBar(Lines):
             self._hints = hints
             self.redraw()
 
-    def build(self, width: int, height: int, look: Look) -> Sequence[Content]:
-        rows = packed(self._hints, width, height)
-        self._spots = []
+    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+        rows = pack_rows(self._hints, width, height)
+        self._click_areas = []
         lines = []
         for number, row in enumerate(rows):
             spans: list[str | tuple[str, str]] = []
@@ -50,24 +50,24 @@ class KeyBar(Lines):
                     spans.append(" " * _GAP)
                     at += _GAP
                 end = at + _length(hint)
-                self._spots.append((number, at, end, hint))
+                self._click_areas.append((number, at, end, hint))
                 spans += [(hint.key, f"bold {look.accent}"), (f" {hint.label}", look.text)]
                 at = end
             lines.append(Content.assemble(*spans))
         return lines
 
-    def _at(self, x: int, y: int) -> KeyHint | None:
-        return next((hint for row, start, end, hint in self._spots if row == y and start <= x < end), None)
+    def _hint_at(self, x: int, y: int) -> KeyHint | None:
+        return next((hint for row, start, end, hint in self._click_areas if row == y and start <= x < end), None)
 
     def on_click(self, event: Click) -> None:
         spot = event.get_content_offset(self)
-        hint = self._at(spot.x, spot.y) if spot is not None else None
+        hint = self._hint_at(spot.x, spot.y) if spot is not None else None
         if hint is not None:
             self.post_message(self.Pressed(hint.action))
 
     def on_mouse_move(self, event: MouseMove) -> None:
         spot = event.get_content_offset(self)
-        hint = self._at(spot.x, spot.y) if spot is not None else None
+        hint = self._hint_at(spot.x, spot.y) if spot is not None else None
         tooltip = Content(f"{hint.tooltip} ({hint.key})") if hint is not None else None
         if str(tooltip) != str(self.tooltip):
             self.tooltip = tooltip
@@ -80,7 +80,7 @@ def _length(hint: KeyHint) -> int:
     return cell_len(hint.key) + 1 + cell_len(hint.label)
 
 
-def packed(hints: Sequence[KeyHint], width: int, height: int) -> list[list[KeyHint]]:
+def pack_rows(hints: Sequence[KeyHint], width: int, height: int) -> list[list[KeyHint]]:
     """Arrange the entries in order in ``height`` rows of ``width`` cells, dropping the highest ranks to fit."""
     chosen = list(hints)
     while chosen:

@@ -7,39 +7,41 @@ from collections.abc import Sequence
 from textual.content import Content
 
 from confman_tui.core.errors import EXIT_OK, ExitReason
-from confman_tui.results.headline import opening, overall
-from confman_tui.results.headline_metric import Topic
+from confman_tui.results.headline import overall_verdict, verdict_prefix
+from confman_tui.results.headline_metric import HeadlineTopic
 from confman_tui.results.verdict import STOPPED_EARLY, State
 from confman_tui.tui import verdict
-from confman_tui.tui.charts.axis import clock_words
-from confman_tui.tui.colours import Look
+from confman_tui.tui.charts.axis import format_clock
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.state import UiState
 from confman_tui.tui.text import Part, clean, line
 from confman_tui.tui.widgets.lines import FrameLines
 
 
-def batch_parts(state: UiState, look: Look) -> list[Part]:
+def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
     """Return the verdict on all scenarios that were started together; empty until they are over."""
     batch = state.batch
     if not (batch.over and batch.results):
         return []
-    whole = batch.ended == len(batch.names)
-    found, names, metrics = overall(batch.results, () if whole else [ExitReason(EXIT_OK, "", STOPPED_EARLY)])
-    count = f"all {batch.ended}" if whole else f"{batch.ended} of {len(batch.names)}"
+    whole = batch.ended_count == len(batch.names)
+    found, names, metrics = overall_verdict(batch.results, () if whole else [ExitReason(EXIT_OK, "", STOPPED_EARLY)])
+    count = f"all {batch.ended_count}" if whole else f"{batch.ended_count} of {len(batch.names)}"
     head = f"{verdict.mark(found)} {count} scenarios" + ":" * (found.state is not State.PASSED)
-    short = f"{head} {'passed (warnings)' if found.state is State.MARKED and whole else opening(found)}"
-    parts = [Part(clean(f"{head} {opening(found, names)}"), verdict.style(found, look), 0, short, Topic.OTHER)]
+    short = f"{head} {'passed (warnings)' if found.state is State.MARKED and whole else verdict_prefix(found)}"
+    parts = [
+        Part(clean(f"{head} {verdict_prefix(found, names)}"), verdict.style(found, look), 0, short, HeadlineTopic.OTHER)
+    ]
     for one in metrics:
-        rank = Topic.LOST_WRITES if one.topic is Topic.DOWNTIME else one.topic
-        parts.append(Part(clean(one.text), look.text, rank, clean(one.short), Topic.OTHER + 1))
+        rank = HeadlineTopic.LOST_WRITES if one.topic is HeadlineTopic.DOWNTIME else one.topic
+        parts.append(Part(clean(one.text), look.text, rank, clean(one.short), HeadlineTopic.OTHER + 1))
     return parts
 
 
 class LastRun(FrameLines):
     """The last run's verdict in one line, shown until something new runs."""
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: Look) -> Sequence[Content]:
+    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         if state.last is None:
             return ()
@@ -49,7 +51,7 @@ class LastRun(FrameLines):
         series = state.series
         if series is not None and series.capacity is not None and series.points:
             is_last = series.points[-1].results[0].outcome.started == state.last.outcome.started
-            said = verdict.parts(series, "capacity", look) if is_last and not state.searching else said
+            said = verdict.parts(series, "capacity", look) if is_last and not state.searching_capacity else said
         span = state.last_span
-        when = [Part(f"{clock_words(span[0])} to {clock_words(span[1])}", look.dim, 99)] if span is not None else []
+        when = [Part(f"{format_clock(span[0])} to {format_clock(span[1])}", look.dim, 99)] if span is not None else []
         return (line(width, said, when, gap=" · "),)

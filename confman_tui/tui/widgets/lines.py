@@ -10,14 +10,14 @@ from textual.geometry import Region
 from textual.strip import Strip
 from textual.style import Style
 
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.frame import Frame
-from confman_tui.tui.textual_hacks import OwnCells
+from confman_tui.tui.textual_hacks import DirectCellsWidget
 
 
 def changed_cells(old: Content, new: Content) -> tuple[int, int] | None:
     """Return (first, one past the last) of the cells that differ in character or style, or None if none does."""
-    before, after = _characters(old), _characters(new)
+    before, after = _styled_characters(old), _styled_characters(new)
     shorter = min(len(before), len(after))
     start = 0
     while start < shorter and before[start] == after[start]:
@@ -33,7 +33,7 @@ def changed_cells(old: Content, new: Content) -> tuple[int, int] | None:
     return first, new.cell_length - cell_len(new.plain[len(new.plain) - same :])
 
 
-def _characters(content: Content) -> list[tuple[str, object]]:
+def _styled_characters(content: Content) -> list[tuple[str, object]]:
     styles: list[object] = [""] * len(content.plain)
     for start, end, style in content.spans:
         for at in range(max(0, start), min(end, len(styles))):
@@ -41,7 +41,7 @@ def _characters(content: Content) -> list[tuple[str, object]]:
     return list(zip(content.plain, styles, strict=True))
 
 
-class Lines(OwnCells):
+class Lines(DirectCellsWidget):
     """Shows lines that subclasses make in `build`, and writes only the cells that changed. Textual's `Static` repaints
     as a whole, which delays the load in this process and resends unchanged cells."""
 
@@ -54,13 +54,13 @@ class Lines(OwnCells):
         self._strips: dict[int, tuple[Content, Style, int, Strip]] = {}
         """By line: the content, style and width, and the strip that was made from them."""
 
-    def build(self, width: int, height: int, look: Look) -> Sequence[Content]:
+    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         """Return at most ``height`` lines for a content area of this size."""
         return ()
 
     @property
-    def look(self) -> Look:
-        return Look(self.app.current_theme.dark)
+    def look(self) -> ThemeStyles:
+        return ThemeStyles(self.app.current_theme.dark)
 
     def redraw(self) -> None:
         width, height = self.content_size
@@ -121,9 +121,9 @@ class FrameLines(Lines):
         self._frame = frame
         self.redraw()
 
-    def build(self, width: int, height: int, look: Look) -> Sequence[Content]:
+    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         return () if self._frame is None else self.lines_of(self._frame, width, height, look)
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: Look) -> Sequence[Content]:
+    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         """Return at most ``height`` lines that show the frame."""
         raise NotImplementedError

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from confman_tui.results.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
-from confman_tui.tui.charts.latency_classes import together
-from confman_tui.tui.rows import LATEST_S
+from confman_tui.tui.charts.latency_classes import sum_buckets
+from confman_tui.tui.rows import LIVE_HISTOGRAM_S
 from confman_tui.tui.state import UiState
 from confman_tui.tui.widgets.graph import ResultGraph
 
@@ -21,9 +21,13 @@ class LiveHistogram(ResultGraph):
         row, done = state.running_row, [row.result for row in state.shown_rows if row.result is not None]
         last = max(done, key=lambda result: result.outcome.ended, default=None)
         stamp = (row and row.sample and row.sample.end, last and last.outcome.ended)
-        if not self.seen or stamp == self._stamp:
+        if not self.is_drawable or stamp == self._stamp:
             return
         self._stamp = stamp
-        runs = [Latencies(dict(together(row.latest)), "bar", f"last {LATEST_S} s")] if row and row.sample else []
+        runs = (
+            [Latencies(dict(sum_buckets(row.recent_latencies)), "bar", f"last {LIVE_HISTOGRAM_S} s")]
+            if row and row.sample
+            else []
+        )
         runs = runs or ([Latencies.read(last.outcome.histogram, "bar", last.name)] if last else [])
         self.show_graph(histogram_graph(runs))

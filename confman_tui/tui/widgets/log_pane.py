@@ -12,7 +12,7 @@ from textual.events import Click, MouseScrollDown, MouseScrollUp
 from textual.message import Message
 
 from confman_tui.tui import numbers
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_card import card
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.table import shown_key
@@ -20,13 +20,13 @@ from confman_tui.tui.log import LogLine, Topic, next_topic
 from confman_tui.tui.text import MAX_CHARACTERS, fit, wrap
 from confman_tui.tui.widgets.lines import Lines
 
-_MOST_ROWS = 3
+_MAX_ROWS = 3
 """Per entry, except the entry under the cursor, which is shown in full."""
-_WHOLE = MAX_CHARACTERS
+_UNLIMITED_ROWS = MAX_CHARACTERS
 
 
 @dataclass(frozen=True, slots=True)
-class _Shown:
+class _PaneRow:
     """One line of the pane, with the entry it belongs to."""
 
     entry: int
@@ -54,22 +54,22 @@ class EventLogPane(Lines, can_focus=True):
         """Index from the newest line."""
         self._entries: tuple[LogLine, ...] = ()
         self._stamp: tuple[int, Topic | None] = (-1, None)
-        self._top = 0
-        self._read = 0
+        self._first_visible = 0
+        self._rows_above = 0
         """Rows of the selected entry that are scrolled out above the pane."""
-        self._unread = 0
-        self._rows: list[int] = []
+        self._rows_below = 0
+        self._entry_by_row: list[int] = []
         self._title = ""
         self._names: dict[str, str] = {}
         self._now = 0.0
         self._filter_key = ""
 
     def show(self, frame: Frame) -> None:
-        self._filter_key = shown_key("filter", frame.state.keys)
+        self._filter_key = shown_key("filter", frame.state.keymap)
         log = frame.state.log
-        stamp = (log.total, self.topic)
+        stamp = (log.revision, self.topic)
         self._names, self._now = frame.state.names, frame.now
-        if stamp == self._stamp and frame.state.election_now is not None:
+        if stamp == self._stamp and frame.state.ongoing_election is not None:
             self.redraw()  # its card keeps growing
         if stamp == self._stamp:
             return
@@ -78,11 +78,11 @@ class EventLogPane(Lines, can_focus=True):
         self._stamp = stamp
         self._entries = log.newest_first(self.topic)
         if not same_topic:
-            self.cursor = self._top = self._read = 0
-        elif before and (self.cursor > 0 or self._top > 0 or self._read > 0):
-            top = self._place_of(before[self._top], self._top)
-            self.cursor = self._place_of(before[self.cursor], self.cursor)
-            self._top = top
+            self.cursor = self._first_visible = self._rows_above = 0
+        elif before and (self.cursor > 0 or self._first_visible > 0 or self._rows_above > 0):
+            top = self._index_of(before[self._first_visible], self._first_visible)
+            self.cursor = self._index_of(before[self.cursor], self.cursor)
+            self._first_visible = top
         self._move_into_range()
         self.redraw()
 
@@ -90,7 +90,7 @@ class EventLogPane(Lines, can_focus=True):
         super().redraw()
         self._retitle()
 
-    def _place_of(self, line: LogLine, otherwise: int) -> int:
+    def _index_of(self, line: LogLine, otherwise: int) -> int:
         return next((at for at, entry in enumerate(self._entries) if entry is line), otherwise)
 
     def next_topic(self) -> Topic | None:
@@ -102,17 +102,17 @@ class EventLogPane(Lines, can_focus=True):
         return self._entries[self.cursor] if self.cursor < len(self._entries) else None
 
     def action_move(self, by: int) -> None:
-        if by > 0 and self._unread:
-            self._read += min(by, self._unread)
-        elif by < 0 and self._read:
-            self._read = max(0, self._read + by)
+        if by > 0 and self._rows_below:
+            self._rows_above += min(by, self._rows_below)
+        elif by < 0 and self._rows_above:
+            self._rows_above = max(0, self._rows_above + by)
         else:
             self._choose(self.cursor + by)
             return
         self.redraw()
 
     def _choose(self, entry: int) -> None:
-        self.cursor, self._read = entry, 0
+        self.cursor, self._rows_above = entry, 0
         self._move_into_range()
         self.redraw()
 
@@ -136,48 +136,48 @@ class EventLogPane(Lines, can_focus=True):
 
     def on_click(self, event: Click) -> None:
         spot = event.get_content_offset(self)
-        if spot is not None and 0 <= spot.y < len(self._rows) and self._rows[spot.y] != self.cursor:
-            self._choose(self._rows[spot.y])
+        if spot is not None and 0 <= spot.y < len(self._entry_by_row) and self._entry_by_row[spot.y] != self.cursor:
+            self._choose(self._entry_by_row[spot.y])
 
     def watch_has_focus(self, focused: bool) -> None:
         """Show or hide the cursor. (A handler of the focus event would run before ``has_focus`` is set.)"""
         super().watch_has_focus(focused)
         if not focused:
             # without the focus, the pane shows the newest lines again
-            self.cursor = self._top = self._read = 0
+            self.cursor = self._first_visible = self._rows_above = 0
         self.redraw()
 
     def _move_into_range(self) -> None:
         self.cursor = max(0, min(len(self._entries) - 1, self.cursor))
-        self._top = max(0, min(self._top, self.cursor))
+        self._first_visible = max(0, min(self._first_visible, self.cursor))
 
     def _retitle(self) -> None:
         title = "events" if self.topic is None else f"events · {self.topic.value} only"
         # The chosen line stays in place while new ones come. The title says so, or the log would seem to have stopped.
         place = f"{self.cursor + 1} of {len(self._entries)} · home newest" if self.cursor else ""
-        if self._unread:
-            place = f"↓ {self._unread} more row{'s' if self._unread > 1 else ''}"
+        if self._rows_below:
+            place = f"↓ {self._rows_below} more row{'s' if self._rows_below > 1 else ''}"
         if (wanted := f"{title}|{place}") != self._title:
             self._title = wanted
             self.border_title = title
             self.border_subtitle = place
 
-    def build(self, width: int, height: int, look: Look) -> Sequence[Content]:
+    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         if not self._entries:
-            self._rows = []
+            self._entry_by_row = []
             hint = f"{self._filter_key} shows other lines"
             text = "nothing yet" if self.topic is None else f"nothing about {self.topic.value}; {hint}"
             return (Content.assemble((fit(text, width), look.dim)),)
-        shown = self._page(self._top, width, height, look)
+        shown = self._page(self._first_visible, width, height, look)
         while shown and shown[-1].entry < self.cursor:
-            self._top += 1
-            shown = self._page(self._top, width, height, look)
-        self._rows = [row.entry for row in shown]
+            self._first_visible += 1
+            shown = self._page(self._first_visible, width, height, look)
+        self._entry_by_row = [row.entry for row in shown]
         return [row.content for row in shown]
 
-    def _page(self, top: int, width: int, height: int, look: Look) -> list[_Shown]:
-        rows: list[_Shown] = []
-        self._unread = 0
+    def _page(self, top: int, width: int, height: int, look: ThemeStyles) -> list[_PaneRow]:
+        rows: list[_PaneRow] = []
+        self._rows_below = 0
         for index in range(top, len(self._entries)):
             chosen = self.has_focus and index == self.cursor
             lines = self._lines_of(self._entries[index], width, height if chosen else 0, look)
@@ -186,46 +186,48 @@ class EventLogPane(Lines, can_focus=True):
                 if chosen or not left:
                     break
                 # older entries are cut off at the pane's edge, so that no row stays empty
-                lines = self._lines_of(self._entries[index], width, 0, look, min(left, _MOST_ROWS))[:left]
+                lines = self._lines_of(self._entries[index], width, 0, look, min(left, _MAX_ROWS))[:left]
             if chosen:
-                self._read = min(self._read, max(0, len(lines) - height))
-                lines = lines[self._read :]
-                self._unread = max(0, len(lines) - height)
+                self._rows_above = min(self._rows_above, max(0, len(lines) - height))
+                lines = lines[self._rows_above :]
+                self._rows_below = max(0, len(lines) - height)
                 lines = [content.pad_right(max(0, width - content.cell_length)).stylize("reverse") for content in lines]
-            rows.extend(_Shown(index, content) for content in lines)
+            rows.extend(_PaneRow(index, content) for content in lines)
         return rows[:height]
 
-    def _lines_of(self, entry: LogLine, width: int, room: int, look: Look, most: int = _MOST_ROWS) -> list[Content]:
-        return lines_of(entry, width, look, self._names, room=room, now=self._now, most=most)
+    def _lines_of(
+        self, entry: LogLine, width: int, room: int, look: ThemeStyles, max_rows: int = _MAX_ROWS
+    ) -> list[Content]:
+        return lines_of(entry, width, look, self._names, room=room, now=self._now, max_rows=max_rows)
 
 
 def lines_of(
     entry: LogLine,
     width: int,
-    look: Look,
+    look: ThemeStyles,
     names: Mapping[str, str],
     *,
     room: int,
     now: float,
-    most: int = _MOST_ROWS,
+    max_rows: int = _MAX_ROWS,
 ) -> list[Content]:
     """Return an election's card, which grows until ``now`` while the election lasts, or else the entry's text."""
     if entry.election is None:
-        return entry_lines(entry, width, look, room, most, now)
+        return entry_lines(entry, width, look, room, max_rows, now)
     clock = numbers.log_time(entry.election.origin, now, 0)
     head = Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {look.level(entry.level)}"))
     return card(entry.election, names, width, look, head=head, now=now if entry.ongoing else None)
 
 
 def entry_lines(
-    entry: LogLine, width: int, look: Look, room: int = 0, most: int = _MOST_ROWS, now: float | None = None
+    entry: LogLine, width: int, look: ThemeStyles, room: int = 0, max_rows: int = _MAX_ROWS, now: float | None = None
 ) -> list[Content]:
     """Wrap an entry to ``max_rows`` or, if ``room`` is set, in full, with less indent beyond ``room`` rows."""
     clock = numbers.log_time(entry.at, entry.at if now is None else now, 2 if width >= 34 else 0)
     indent = len(clock) + 3
-    texts = wrap(entry.text, width - indent, _WHOLE if room else most) or [""]
+    texts = wrap(entry.text, width - indent, _UNLIMITED_ROWS if room else max_rows) or [""]
     if room and len(texts) > room:
-        indent, texts = 2, [texts[0], *wrap(entry.text[len(texts[0]) :].strip(), width - 2, _WHOLE)]
+        indent, texts = 2, [texts[0], *wrap(entry.text[len(texts[0]) :].strip(), width - 2, _UNLIMITED_ROWS)]
     color = look.level(entry.level)
     rows = [Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {color}"), (texts[0], color))]
     rows.extend(Content.assemble(" " * indent, (text, color)) for text in texts[1:])
@@ -254,7 +256,7 @@ class LastEvent(Lines):
     def on_click(self) -> None:
         self.post_message(self.Opened())
 
-    def build(self, width: int, height: int, look: Look) -> Sequence[Content]:
+    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         entry = self._line
         if entry is None:
             return (Content.assemble(("no event yet", look.dim)),)

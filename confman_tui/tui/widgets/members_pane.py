@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from textual.content import Content
 
 from confman_tui.results.tables.health_tables import SEVERITY_TONES, members_table
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.text import fit
@@ -22,14 +22,16 @@ class MembersPane(FrameLines):
         self.border_title = "members"
         self._finding = Content("")
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: Look) -> Sequence[Content]:
+    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         health = frame.state.health
         if health is None:
             return ()
         finding = Content("")
         if health.findings:
             worst, *others = health.findings
-            more = f" (+{len(others)} more)" * bool(others) + f" · {shown_key('members', frame.state.keys)} for advice"
+            more = (
+                f" (+{len(others)} more)" * bool(others) + f" · {shown_key('members', frame.state.keymap)} for advice"
+            )
             style = look.tone(SEVERITY_TONES[worst.severity])
             finding = Content.assemble((fit(worst.text, width - len(more) - 4), style), (more, look.dim))
         if not finding.is_same(self._finding):

@@ -6,22 +6,22 @@ from collections.abc import Sequence
 
 from textual.content import Content
 
-from confman_tui.cluster.states import STATE_WORDS
+from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.session.events import Phase
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state import UiState
-from confman_tui.tui.status import stranger_words
+from confman_tui.tui.status import unlisted_leader_text
 from confman_tui.tui.text import clean, fit, wrap
 from confman_tui.tui.widgets.lines import Lines
 
 
-def stands(state: UiState) -> bool:
+def is_offline(state: UiState) -> bool:
     """Return whether there is no cluster, so that the panel replaces graphs, table and log."""
-    return state.phase is Phase.OFFLINE or (not state.found and state.phase in (Phase.STARTING, Phase.FINDING))
+    return state.phase is Phase.OFFLINE or (not state.cluster_found and state.phase in (Phase.STARTING, Phase.FINDING))
 
 
 class OfflinePanel(Lines):
@@ -38,7 +38,7 @@ class OfflinePanel(Lines):
         self._keys = keys
         self.redraw()
 
-    def build(self, width: int, height: int, look: Look) -> Sequence[Content]:
+    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         frame = self._frame
         if frame is None:
             return ()
@@ -60,14 +60,14 @@ class OfflinePanel(Lines):
         airy = room >= 4
         texts = wrap(clean(state.phase_detail), width, max(1, min(5, room - airy))) if state.phase_detail else []
         middle = [Content.assemble((text, look.text)) for text in texts]
-        if not offline and state.view is not None and state.view.stranger is not None:
-            said = stranger_words(state.view.stranger, state)
+        if not offline and state.view is not None and state.view.unconfigured_leader is not None:
+            said = unlisted_leader_text(state.view.unconfigured_leader, state)
             middle.append(Content.assemble((fit(said, width), f"bold {look.warn}")))
         if state.view is not None and len(state.view.nodes) + 1 + len(middle) + airy <= room:
             if middle:
                 middle.append(Content(""))
             for node in state.view.nodes:
-                head = f"{STATE_GLYPHS[node.state]} {name_of(node.node, state.names)}  {STATE_WORDS[node.state]}"
+                head = f"{STATE_GLYPHS[node.state]} {name_of(node.node, state.names)}  {STATE_TEXT[node.state]}"
                 detail = clean(node.detail, 200)
                 said = f" · {detail}" if detail else ""
                 middle.append(Content.assemble((fit(head + said, width), look.state(node.state))))

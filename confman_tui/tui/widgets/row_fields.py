@@ -7,7 +7,7 @@ from confman_tui.tui import numbers
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.rows import Row, RowStatus
 from confman_tui.tui.verdict import mark
-from confman_tui.tui.widgets.change import change_of, change_words
+from confman_tui.tui.widgets.change import change_of, format_change
 
 
 def row_fields(frame: Frame, row: Row) -> dict[str, str]:
@@ -28,7 +28,7 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
         fields["keys"] = numbers.count(started.entries_before)
         fields["failed"] = numbers.count(row.failures)
         if row.rate is not None:
-            fields["rate"] = numbers.asked(row.rate)
+            fields["rate"] = numbers.format_target_rate(row.rate)
         fields["requests"] = numbers.count(row.requests)
         if frame.state.phase is Phase.VERIFYING:
             # The load has ended, but its metrics are not final yet: the last second's would be mistaken for them.
@@ -53,7 +53,7 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
         fields["p95"] = numbers.milliseconds(outcome.p95_us)
         fields["p99"] = numbers.milliseconds(outcome.p99_us)
         if row.rate is not None:
-            fields["rate"] = numbers.asked(row.rate)
+            fields["rate"] = numbers.format_target_rate(row.rate)
         if outcome.uncorrected is not None:
             fields["uncorr"] = numbers.milliseconds(outcome.uncorrected.p99_us)
             fields["waiting"] = numbers.count(outcome.not_started) if outcome.not_started else ""
@@ -61,9 +61,9 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
         fields["p99.9"] = numbers.milliseconds(outcome.p999_us)
         fields["requests"] = numbers.count(outcome.requests)
         if (change := change_of(result)) is not None:
-            fields["change"] = change_words(change)
+            fields["change"] = format_change(change)
         verified = result.verification
         if verified is not None:
-            known = verified.judged or verified.failed
+            known = verified.conclusive or verified.failed
             fields["lost"] = numbers.count(verified.lost) if known else numbers.NOTHING
     return fields

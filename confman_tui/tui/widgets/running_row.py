@@ -9,7 +9,7 @@ from textual.content import Content
 
 from confman_tui.session.events import Phase
 from confman_tui.tui import verdict
-from confman_tui.tui.colours import Look
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.rows import Row, RowStatus
 from confman_tui.tui.scenario_menu import other_runs
@@ -21,7 +21,7 @@ from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.row_fields import row_fields
 
 
-def row_shown(state: UiState) -> Row | None:
+def running_or_last_row(state: UiState) -> Row | None:
     done = [row for row in state.shown_rows if row.result is not None]
     last = max(done, key=lambda row: row.result.outcome.ended if row.result else 0.0, default=None)
     return state.running_row or last
@@ -36,12 +36,12 @@ class RunningRow(FrameLines):
         self.lists_scenarios = True
         """Whether the row lists the scenarios; False while the throughput graph does."""
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: Look) -> Sequence[Content]:
-        row = row_shown(frame.state)
+    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+        row = running_or_last_row(frame.state)
         if row is None and frame.state.replayed:
             return (line(width, [Part("no scenario has run yet", look.dim)]),)
         if row is None:
-            return self._offer(frame.state, width, height, look)
+            return self._menu_lines(frame.state, width, height, look)
         fields = row_fields(frame, row)
         running = row.status is RowStatus.RUNNING
         style = f"bold {look.accent}" if running else look.text
@@ -80,9 +80,9 @@ class RunningRow(FrameLines):
             return (line(width, head, right),)
         return (line(width, head, right), line(width, [Part(" ", ""), *figures, Part("ms", look.dim, 5)]))[:height]
 
-    def _offer(self, state: UiState, width: int, height: int, look: Look) -> Sequence[Content]:
+    def _menu_lines(self, state: UiState, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         """Return the key and name of each kind of run or, if they don't fit, only the scenarios' keys."""
-        scenarios = [(row.scenario.key, row.scenario.name) for row in state.offered_rows]
+        scenarios = [(row.scenario.key, row.scenario.name) for row in state.supported_rows]
         lines: list[list[tuple[str, str]]] = [[]]
         used = 0
         for key, name in scenarios if self.lists_scenarios else other_runs(state):

@@ -13,8 +13,8 @@ from textual.content import Content
 from textual.events import Click
 from textual.message import Message
 
-from confman_tui.results.verdict import BOUND, label_of
-from confman_tui.tui.colours import Look
+from confman_tui.results.verdict import GENERATOR_BOUND, label_of
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.rows import Row, RowStatus
@@ -26,7 +26,7 @@ from confman_tui.tui.widgets.row_fields import row_fields
 
 
 @dataclass(frozen=True, slots=True)
-class Column:
+class ScenarioColumn:
     """One column of the table. The highest rank is dropped first when the table is too narrow."""
 
     title: str
@@ -36,30 +36,30 @@ class Column:
 
 
 COLUMNS = (
-    Column("scenario", 18, 0, left=True),
-    Column("users", 5, 7),
-    Column("time", 11, 1, left=True),
-    Column("keys", 7, 8),
-    Column("req/s", 7, 0),
-    Column("p50", 6, 4),
-    Column("p95", 6, 6),
-    Column("p99", 6, 2),
-    Column("p99.9", 6, 10),
-    Column("max", 6, 5),
-    Column("requests", 8, 9),
-    Column("failed", 7, 3),
-    Column("lost", 4, 11),
+    ScenarioColumn("scenario", 18, 0, left=True),
+    ScenarioColumn("users", 5, 7),
+    ScenarioColumn("time", 11, 1, left=True),
+    ScenarioColumn("keys", 7, 8),
+    ScenarioColumn("req/s", 7, 0),
+    ScenarioColumn("p50", 6, 4),
+    ScenarioColumn("p95", 6, 6),
+    ScenarioColumn("p99", 6, 2),
+    ScenarioColumn("p99.9", 6, 10),
+    ScenarioColumn("max", 6, 5),
+    ScenarioColumn("requests", 8, 9),
+    ScenarioColumn("failed", 7, 3),
+    ScenarioColumn("lost", 4, 11),
 )
-OPEN_LOOP_COLUMNS = {"keys": Column("rate", 7, 2), "p99": Column("uncorr", 6, 3)}
+OPEN_LOOP_COLUMNS = {"keys": ScenarioColumn("rate", 7, 2), "p99": ScenarioColumn("uncorr", 6, 3)}
 """Added once a run had a rate, each after the column of its key: the target rate and the uncorrected p99."""
-CHANGE_COLUMN = {"req/s": Column("change", 8, 3)}
+CHANGE_COLUMN = {"req/s": ScenarioColumn("change", 8, 3)}
 """Added after the column of its key once a run could be compared with an earlier run."""
 _KEY_WIDTH = 3
 CURSOR = "›"
 """Marks the row whose details `enter` opens; the whole line is highlighted while the table has the focus."""
 
 
-def columns_for(width: int, *, open_loop: bool = False, compared: bool = False) -> tuple[Column, ...]:
+def columns_for(width: int, *, open_loop: bool = False, compared: bool = False) -> tuple[ScenarioColumn, ...]:
     chosen = list(COLUMNS)
     for wanted, columns in ((open_loop, OPEN_LOOP_COLUMNS), (compared, CHANGE_COLUMN)):
         for before, column in columns.items() if wanted else ():
@@ -92,18 +92,18 @@ class ScenarioTable(Lines, can_focus=True):
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
-        self._top = 0
+        self._first_visible = 0
         self.cursor = 0
         self._followed: str | None = None
         """The running scenario to which the cursor last moved by itself."""
-        self._places: list[str | None] = []
+        self._scenario_by_line: list[str | None] = []
         """None stands for the line of the whole suite."""
         self._gap = " "
         self._frame: Frame | None = None
 
     def show(self, frame: Frame) -> None:
         self._frame = frame
-        running = frame.state.running
+        running = frame.state.running_scenario
         if frame.state.replayed:  # a replay's jump may skip a whole run
             began = [(row.started.at, row.scenario.name) for row in frame.state.shown_rows if row.started is not None]
             running = max(began)[1] if began else None
@@ -111,9 +111,11 @@ class ScenarioTable(Lines, can_focus=True):
         if running is not None and running != self._followed and running in self._names and not self.has_focus:
             self.cursor = self._names.index(running)
         self._followed = running
-        rows, key = frame.state.rows.values(), shown_key("details", frame.state.keys)
+        rows, key = frame.state.rows.values(), shown_key("details", frame.state.keymap)
         bound = any(row.limit for row in rows)
-        words = [BOUND] * bound + [label_of(row.verdict.why) for row in rows if row.verdict and row.verdict.why]
+        words = [GENERATOR_BOUND] * bound + [
+            label_of(row.verdict.why) for row in rows if row.verdict and row.verdict.why
+        ]
         hint = f"▲ {words[0]}: {key} for details" if words else ""
         if hint != (self.border_subtitle or ""):
             self.border_subtitle = hint
@@ -143,9 +145,9 @@ class ScenarioTable(Lines, can_focus=True):
         if spot is None or spot.y < 1:
             return
         at = spot.y - 1
-        if at >= len(self._places):
+        if at >= len(self._scenario_by_line):
             return
-        name = self._places[at]
+        name = self._scenario_by_line[at]
         if name is not None:
             self.cursor = self._names.index(name)
             self.post_message(self.RowStarted(name) if spot.x < _KEY_WIDTH else self.RowOpened(name))
@@ -153,7 +155,7 @@ class ScenarioTable(Lines, can_focus=True):
         else:
             self.post_message(self.RowStarted(None))
 
-    def build(self, width: int, height: int, look: Look) -> Sequence[Content]:
+    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         frame = self._frame
         if frame is None:
             return ()
@@ -165,16 +167,16 @@ class ScenarioTable(Lines, can_focus=True):
         self._gap = "  " if _KEY_WIDTH + sum(column.width + 2 for column in columns) <= width else " "
         titles = ("key", *(column.title for column in columns))
         lines = [_cells(titles, columns, look.dim, look.dim, self._gap)]
-        self._places = []
+        self._scenario_by_line = []
         for index, row in enumerate(frame.state.shown_rows):
             lines.append(self._row(frame, row, columns, look, width, at_cursor=index == self.cursor))
-            self._places.append(row.scenario.name)
+            self._scenario_by_line.append(row.scenario.name)
         suite = [row for row in frame.state.rows.values() if row.scenario.in_suite]
         if suite and len(lines) < height:
-            self._places.append(None)
-            queued = len(frame.state.waiting)
+            self._scenario_by_line.append(None)
+            queued = len(frame.state.pending_scenarios)
             fields = {"scenario": f"  all {len(suite)} defaults", "time": f"{queued} to go" if queued else ""}
-            key = " " if frame.state.replayed else shown_key("suite", frame.state.keys)
+            key = " " if frame.state.replayed else shown_key("suite", frame.state.keymap)
             values = (f" {key}", *(fields.get(column.title, "") for column in columns))
             lines.append(_cells(values, columns, f"bold {look.accent}", look.text, self._gap))
         return self._scrolled(lines, height)
@@ -182,13 +184,13 @@ class ScenarioTable(Lines, can_focus=True):
     def _scrolled(self, lines: list[Content], height: int) -> list[Content]:
         """Return the heading and the rows from the scroll position on, keeping the cursor's row visible."""
         rows, room = len(lines) - 1, max(height - 1, 1)
-        self._top = max(0, self.cursor - room + 1, min(self._top, self.cursor, rows - room))
+        self._first_visible = max(0, self.cursor - room + 1, min(self._first_visible, self.cursor, rows - room))
         title = "scenarios · latency in ms"
-        title += f" · {self._top + 1}–{self._top + room} of {rows} ↑ ↓" if rows > room else ""
+        title += f" · {self._first_visible + 1}–{self._first_visible + room} of {rows} ↑ ↓" if rows > room else ""
         if title != self.border_title:
             self.border_title = title
-        self._places = self._places[self._top :]
-        return [lines[0], *lines[1 + self._top :]]
+        self._scenario_by_line = self._scenario_by_line[self._first_visible :]
+        return [lines[0], *lines[1 + self._first_visible :]]
 
     def on_mouse_scroll_up(self) -> None:
         self.action_move(-1)
@@ -197,7 +199,14 @@ class ScenarioTable(Lines, can_focus=True):
         self.action_move(1)
 
     def _row(
-        self, frame: Frame, row: Row, columns: tuple[Column, ...], look: Look, width: int, *, at_cursor: bool
+        self,
+        frame: Frame,
+        row: Row,
+        columns: tuple[ScenarioColumn, ...],
+        look: ThemeStyles,
+        width: int,
+        *,
+        at_cursor: bool,
     ) -> Content:
         fields = row_fields(frame, row)
         running = row.status is RowStatus.RUNNING
@@ -222,7 +231,7 @@ class ScenarioTable(Lines, can_focus=True):
 @lru_cache(maxsize=64)
 def _cells(
     values: tuple[str, ...],
-    columns: tuple[Column, ...],
+    columns: tuple[ScenarioColumn, ...],
     key_style: str,
     style: str,
     gap: str,

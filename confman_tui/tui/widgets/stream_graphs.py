@@ -25,7 +25,7 @@ class _WatchPlot(TimePlot):
         samples = [one for one in history.account.streams if axis.start <= (one.start + one.end) / 2 <= axis.end]
         self.status = next(filter(None, map(self.VIEW.status, reversed(samples))), "")
         lines = self.VIEW.lines(samples, axis.start, lambda node: name_of(node, self.names), _ROLES)
-        return self._in_milliseconds(lines, axis, history, width, height)
+        return self._log_ms_spec(lines, axis, history, width, height)
 
 
 class _LeasePlot(_WatchPlot):

@@ -10,39 +10,39 @@ from textual.content import Content
 
 from confman_tui.results.model import ThresholdResult, ThresholdState
 from confman_tui.results.thresholds.grammar import ThresholdError, parse_saved
-from confman_tui.results.thresholds.words import GLYPHS, STATE_LABELS, present_words
-from confman_tui.tui.colours import Look
+from confman_tui.results.thresholds.words import GLYPHS, STATE_LABELS, current_value_text
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.frame import Frame
 from confman_tui.tui.text import clean, fit
 from confman_tui.tui.widgets.lines import FrameLines
 
 _GAP = "   "
-_FIRST = (ThresholdState.BROKEN, ThresholdState.UNKNOWN, ThresholdState.OPEN, ThresholdState.HELD)
+_STATES_BY_PRIORITY = (ThresholdState.BROKEN, ThresholdState.UNKNOWN, ThresholdState.OPEN, ThresholdState.HELD)
 
 
 class ThresholdRow(FrameLines):
     """The thresholds in one line, shown from a run's start until something new runs."""
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: Look) -> Sequence[Content]:
+    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         thresholds = frame.state.thresholds
         if not thresholds:
             return ()
-        texts = [_words(one) for one in thresholds]
+        texts = [_threshold_text(one) for one in thresholds]
         if cell_len(_GAP.join(texts)) <= width:
             return (_joined([(text, _style(one, look)) for text, one in zip(texts, thresholds, strict=True)]),)
-        return (_joined(_narrow(thresholds, width, look)),)
+        return (_joined(_abridged(thresholds, width, look)),)
 
 
-def _words(one: ThresholdResult) -> str:
+def _threshold_text(one: ThresholdResult) -> str:
     # the scenario is shown elsewhere, and ``abort`` only matters once it ends the run
     try:
         condition = str(replace(parse_saved(one.expression), scenario=None, abort=False))
     except ThresholdError:  # from an edited recording
         condition = one.expression
-    return f"{GLYPHS[one.state]} {clean(condition, 200)}: {present_words(one)}"
+    return f"{GLYPHS[one.state]} {clean(condition, 200)}: {current_value_text(one)}"
 
 
-def _style(one: ThresholdResult, look: Look) -> str:
+def _style(one: ThresholdResult, look: ThemeStyles) -> str:
     if one.failed:
         return f"bold {look.alarm}"
     return look.good if one.state is ThresholdState.HELD else look.dim
@@ -55,16 +55,16 @@ def _joined(pieces: Sequence[tuple[str, str]]) -> Content:
     return Content.assemble(*spans)
 
 
-def _narrow(thresholds: Sequence[ThresholdResult], width: int, look: Look) -> list[tuple[str, str]]:
+def _abridged(thresholds: Sequence[ThresholdResult], width: int, look: ThemeStyles) -> list[tuple[str, str]]:
     """Return as many thresholds as fit, the most important first, and the count of the rest by state."""
-    ordered = sorted(thresholds, key=lambda one: _FIRST.index(one.state))
+    ordered = sorted(thresholds, key=lambda one: _STATES_BY_PRIORITY.index(one.state))
     for shown in range(len(ordered), 0, -1):
-        pieces = [(_words(one), _style(one, look)) for one in ordered[:shown]]
+        pieces = [(_threshold_text(one), _style(one, look)) for one in ordered[:shown]]
         rest = ordered[shown:]
-        counts = {state: sum(one.state is state for one in rest) for state in _FIRST}
+        counts = {state: sum(one.state is state for one in rest) for state in _STATES_BY_PRIORITY}
         more = [f"{count} {GLYPHS[state]} {STATE_LABELS[state]}" for state, count in counts.items() if count]
         if more:
             pieces.append((f"and {', '.join(more)}", look.dim))
         if cell_len(_GAP.join(text for text, _ in pieces)) <= width:
             return pieces
-    return [(fit(_words(ordered[0]), width), _style(ordered[0], look))]
+    return [(fit(_threshold_text(ordered[0]), width), _style(ordered[0], look))]

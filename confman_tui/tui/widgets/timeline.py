@@ -10,13 +10,13 @@ from textual.binding import Binding, BindingType
 from textual.geometry import Size
 from textual.message import Message
 
-from confman_tui.cluster.states import STATE_WORDS, NodeState
+from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.results.account import outage_cause
-from confman_tui.settings.fault_kinds import HURTING
-from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, clock_words
+from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
 from confman_tui.tui.charts.grid import Grid
 from confman_tui.tui.charts.lanes import Lanes, label_width
-from confman_tui.tui.charts.palette import FAULT_GLYPH, LANE_GLYPHS, MENDED_GLYPH, STATE_GLYPHS, term_role
+from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS, term_role
 from confman_tui.tui.charts.reads_lane import STALE_GLYPH
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.moments import Moment
@@ -25,7 +25,7 @@ from confman_tui.tui.numbers import milliseconds, short_seconds
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.graph_base import PictureWidget, TitlePart
 
-_VISIBLE = 0.01
+_LEGEND_MIN_SHARE = 0.01
 """The legend names a node state only if it covers this share of the axis."""
 
 
@@ -64,7 +64,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         self._view: tuple[TimeAxis, History] | None = None
         self._names: dict[str, str] = {}
         self._hover: int | None = None
-        self._at: float | None = None
+        self._cursor_time: float | None = None
 
     def show(self, axis: TimeAxis, history: History) -> None:
         """Show this period of the history; to be called twice a second at most."""
@@ -77,11 +77,11 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             self.refresh(layout=True)
         self._draw()
 
-    def forget_scale(self) -> None:
-        self._lanes.forget()
+    def reset_scale(self) -> None:
+        self._lanes.reset_scale()
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
-        reads = self._view is not None and self._view[1].reads.any
+        reads = self._view is not None and self._view[1].reads.has_reads
         return max(len(self._names), 1) + self._lanes.writes + reads + 1
 
     def on_mount(self) -> None:
@@ -117,7 +117,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Let escape through unless there is a cursor to remove."""
-        return self._at is not None or self._hover is not None if action == "drop_cursor" else True
+        return self._cursor_time is not None or self._hover is not None if action == "drop_cursor" else True
 
     def action_move(self, cells: int) -> None:
         grid = self._grid()
@@ -127,11 +127,11 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         current = self._cursor(grid)
         target = newest if current is None else min(max(current + cells, 0), newest)
         self._hover = None
-        self._at = grid.middle(target)
+        self._cursor_time = grid.middle(target)
         self._cursor_changed()
 
     def action_drop_cursor(self) -> None:
-        self._at = self._hover = None
+        self._cursor_time = self._hover = None
         self._cursor_changed()
 
     def action_scroll_time(self, fraction: float) -> None:
@@ -160,7 +160,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
     def _cursor(self, grid: Grid) -> int | None:
         if self._hover is not None:
             return self._hover if self._hover < grid.cells else None
-        return None if self._at is None else min(max(grid.cell(self._at), 0), grid.cells - 1)
+        return None if self._cursor_time is None else min(max(grid.cell(self._cursor_time), 0), grid.cells - 1)
 
     def _cursor_changed(self) -> None:
         self._draw()
@@ -169,7 +169,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         self.post_message(self.CursorMoved(None if grid is None or cursor is None else grid.middle(cursor)))
 
     def _draw(self) -> None:
-        if not self.seen:
+        if not self.is_drawable:
             return
         grid = self._grid()
         if grid is None or self._view is None:
@@ -178,14 +178,14 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         axis, history = self._view
         cursor = self._cursor(grid)
         reads = self.size.height > max(len(self._names), 1) + 2
-        rows = self._lanes.rows(axis, history, self._names, self.size.width, self.number, cursor, reads=reads)
+        rows = self._lanes.rows(axis, history, self._names, self.size.width, self.role_number, cursor, reads=reads)
         self.paint(rows)
         room = self.outer_size.width - 6
         if cursor is None:
             # blanks, since a dot is one of the glyphs
-            subtitle = _fitting([*self._summary(axis, history), *_legend(axis, history)], room, "  ")
+            subtitle = _parts_that_fit([*self._summary(axis, history), *_glyph_legend(axis, history)], room, "  ")
         else:
-            subtitle = _fitting(self._moment(history.moment(grid.middle(cursor), axis.now)), room)
+            subtitle = _parts_that_fit(self._moment_parts(history.moment(grid.middle(cursor), axis.now)), room)
         self.set_borders([(f"cluster · {self._window.title}", "")], subtitle)
 
     def _summary(self, axis: TimeAxis, history: History) -> list[TitlePart]:
@@ -198,9 +198,9 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             parts.append((f"max write downtime {short_seconds(longest)}", "alarm"))
         return parts
 
-    def _moment(self, moment: Moment) -> list[TitlePart]:
+    def _moment_parts(self, moment: Moment) -> list[TitlePart]:
         """Return the state at the cursor as subtitle parts, the most important first."""
-        parts: list[TitlePart] = [(clock_words(moment.at, tenths=True), "text bold")]
+        parts: list[TitlePart] = [(format_clock(moment.at, tenths=True), "text bold")]
         parts += [
             (f"{FAULT_GLYPH} {fault.kind.value} {name_of(fault.node, self._names)}", "warn") for fault in moment.faults
         ]
@@ -218,28 +218,28 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             parts.append((f"p99 {milliseconds(moment.bucket.p99_us)} ms", "p99"))
         for node, state in moment.states.items():
             if node != moment.leader:
-                parts.append((f"{STATE_GLYPHS[state]} {name_of(node, self._names)} {STATE_WORDS[state]}", ""))
+                parts.append((f"{STATE_GLYPHS[state]} {name_of(node, self._names)} {STATE_TEXT[state]}", ""))
         return parts if len(parts) > 1 else [*parts, ("no data", "dim")]
 
 
-def _legend(axis: TimeAxis, history: History) -> list[TitlePart]:
+def _glyph_legend(axis: TimeAxis, history: History) -> list[TitlePart]:
     account = history.account
     periods = [period for node in history.nodes for period in account.roles.states(node, axis.start, axis.end)]
-    seen = {state for start, end, (state, _) in periods if end - start >= axis.span * _VISIBLE}
+    seen = {state for start, end, (state, _) in periods if end - start >= axis.span * _LEGEND_MIN_SHARE}
     usual = (NodeState.LEADER, NodeState.FOLLOWER, NodeState.REFUSED)
     ranked = dict.fromkeys((*usual, NodeState.SILENT, *NodeState))
     states = [state for state in ranked if state in seen - {NodeState.UNKNOWN}]
-    words = [f"{LANE_GLYPHS[state]} {STATE_WORDS[state]}" for state in states]
+    words = [f"{LANE_GLYPHS[state]} {STATE_TEXT[state]}" for state in states]
     words += dict.fromkeys(
-        f"{FAULT_GLYPH} fault" if fault.kind in HURTING else f"{MENDED_GLYPH} fault undone"
+        f"{FAULT_GLYPH} fault" if fault.kind in ALL_FAULTS else f"{FAULT_UNDONE_GLYPH} fault undone"
         for fault in account.faults_between(axis.start, axis.end)
     )
-    if history.reads.any:
+    if history.reads.has_reads:
         words.insert(len(usual), f"reads: {STALE_GLYPH} stale, × failed")
     return [(word, "dim") for word in words]
 
 
-def _fitting(parts: list[TitlePart], room: int, gap: str = " · ") -> list[TitlePart]:
+def _parts_that_fit(parts: list[TitlePart], room: int, gap: str = " · ") -> list[TitlePart]:
     shown: list[TitlePart] = []
     for text, role in parts:
         joined = text if not shown else gap + text

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.core.errors import UsageError
-from confman_tui.core.saved_text import decoded
+from confman_tui.core.saved_text import decode_text
 
 Key = tuple[str, str]
 
@@ -41,7 +41,7 @@ def read_registry(path: Path) -> tuple[Key, ...]:
     Raises UsageError if the file is unreadable, invalid or empty.
     """
     try:
-        entries: Any = json.loads(decoded(path.read_bytes()))
+        entries: Any = json.loads(decode_text(path.read_bytes()))
     except OSError as error:
         raise UsageError(f"BENCH_KEY_REGISTRY_FILE {path} can't be read: {error.strerror}.") from None
     except ValueError:

@@ -23,19 +23,19 @@ from pathlib import Path
 from typing import Final
 
 from confman_tui.clients.api import Entry
-from confman_tui.clients.client import ConfmanClient
-from confman_tui.clients.http_failures import plain
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests
 from confman_tui.core.errors import EXIT_USAGE, ClusterError
 from confman_tui.core.processes import started_at
-from confman_tui.settings.tiers import namesakes, owner_namespace
+from confman_tui.settings.tiers import case_collisions, owner_namespace
 
-_SAME_START_S: Final = 2.0
+_START_TIME_TOLERANCE_S: Final = 2.0
 """Process start times have a resolution of 10 ms, and the wall clock may be adjusted."""
-_RELEASE_PATIENCE_S: Final = 3.0
-_RELEASE_WITHIN_S: Final = 5.0
+_RELEASE_RETRY_FOR_S: Final = 3.0
+_RELEASE_TIMEOUT_S: Final = 5.0
 """How long to wait for a leader that accepts the request and never responds."""
-STOPPED_WITHIN_S: Final = 0.5
+RELEASE_TIMEOUT_AFTER_STOP_S: Final = 0.5
 
 
 class LeaseHeldError(ClusterError):
@@ -80,17 +80,17 @@ class Owner:
         return owner
 
     @property
-    def here(self) -> bool:
+    def on_this_machine(self) -> bool:
         return self.host == socket.gethostname()
 
     @property
-    def is_this(self) -> bool:
-        return self.here and self.pid == os.getpid() and not self.gone
+    def is_this_program(self) -> bool:
+        return self.on_this_machine and self.pid == os.getpid() and not self.has_exited
 
     @property
-    def gone(self) -> bool:
+    def has_exited(self) -> bool:
         """Whether the program has certainly ended, which can be known only on its own machine."""
-        if not self.here:
+        if not self.on_this_machine:
             return False
         try:
             started = started_at(self.pid)
@@ -98,16 +98,16 @@ class Owner:
             return True
         if not started or not self.started:
             return False  # the system doesn't say
-        return abs(started - self.started) > _SAME_START_S
+        return abs(started - self.started) > _START_TIME_TOLERANCE_S
 
     def __str__(self) -> str:
-        return plain(f"{self.user}@{self.host}, pid {self.pid}, since {self.since}")
+        return printable_line(f"{self.user}@{self.host}, pid {self.pid}, since {self.since}")
 
 
-def _refusal(tier: str, owner: Owner | None) -> LeaseHeldError:
+def _tier_in_use_error(tier: str, owner: Owner | None) -> LeaseHeldError:
     whom = str(owner) if owner is not None else "an unidentified program"
     text = f"tier {tier} of this cluster is in use by another confman-tui ({whom}): wait for it, or use another tier"
-    if owner is None or not owner.here:
+    if owner is None or not owner.on_this_machine:
         text += "; if it no longer runs, `confman-tui clean` removes what it left"
     return LeaseHeldError(text)
 
@@ -133,7 +133,7 @@ class _FileLock:
             except BlockingIOError:
                 holder = Owner.parse(os.pread(handle, 4096, 0).decode("utf-8", "replace"))
                 os.close(handle)
-                raise _refusal(tier, holder) from None
+                raise _tier_in_use_error(tier, holder) from None
             except BaseException:
                 os.close(handle)
                 raise
@@ -156,7 +156,7 @@ class Lease:
 
     @classmethod
     async def acquire(
-        cls, client: ConfmanClient, leader_of: LeaderOf, nodes: Sequence[str], tier: str, folder: Path
+        cls, client: ClusterClient, leader_of: LeaderOf, nodes: Sequence[str], tier: str, folder: Path
     ) -> Lease:
         """Claim a tier. Programs with the same ``nodes`` share a lock file in ``folder``, which must exist.
 
@@ -170,78 +170,80 @@ class Lease:
         try:
             await lease._claim(client, LeaderRequests(leader_of), tier, me)
         except BaseException:
-            lease.forget()
+            lease.release_local_lock()
             raise
         return lease
 
-    async def _claim(self, client: ConfmanClient, requests: LeaderRequests, tier: str, me: Owner) -> None:
+    async def _claim(self, client: ClusterClient, requests: LeaderRequests, tier: str, me: Owner) -> None:
         space, key = self.namespace, self._key
         if client.system.facts.ignores_case:
-            paths = [one.path for one in await requests.do(client.list_namespaces)]
-            for name in namesakes(paths, tier):
+            paths = [one.path for one in await requests.run_on_leader(client.list_namespaces)]
+            for name in case_collisions(paths, tier):
                 raise LeaseHeldError(
-                    f"the cluster has a namespace {plain(name)} of others, which it takes for {name.lower()}, since "
+                    f"the cluster has a namespace {printable_line(name)} of others, which it takes for {name.lower()}, since "
                     "it ignores case: rename it, or use another tier"
                 )
-        await self._refuse_others(client, requests, tier)
+        await self._check_no_other_claims(client, requests, tier)
         text = json.dumps(asdict(me))
         try:
-            await requests.do(lambda leader: client.put_namespace(leader, space, f"in use by {me}", str(me)))
-            await requests.do(lambda leader: client.put_entry(leader, space, key, text))
+            await requests.run_on_leader(lambda leader: client.put_namespace(leader, space, f"in use by {me}", str(me)))
+            await requests.run_on_leader(lambda leader: client.put_entry(leader, space, key, text))
             # If two programs came this far at the same time, the one that wrote later sees the other here. If each sees
             # the other, both give up, which is better than both staying.
-            await self._refuse_others(client, requests, tier)
+            await self._check_no_other_claims(client, requests, tier)
         except BaseException as error:
             stopped = isinstance(error, asyncio.CancelledError)
             with contextlib.suppress(ClusterError, TimeoutError):
-                async with asyncio.timeout(STOPPED_WITHIN_S if stopped else _RELEASE_WITHIN_S):
+                async with asyncio.timeout(RELEASE_TIMEOUT_AFTER_STOP_S if stopped else _RELEASE_TIMEOUT_S):
                     await self._withdraw(client, requests)
             raise
 
-    async def _refuse_others(self, client: ConfmanClient, requests: LeaderRequests, tier: str) -> None:
-        for entry, owner in await requests.do(lambda leader: _claims(client, leader, self.namespace)):
+    async def _check_no_other_claims(self, client: ClusterClient, requests: LeaderRequests, tier: str) -> None:
+        for entry, owner in await requests.run_on_leader(lambda leader: _claims(client, leader, self.namespace)):
             if entry.key == self._key:
                 continue
             # A claim of this same program is from before it lost the cluster; it holds the lock on this machine by now.
-            if owner is None or not (owner.gone or owner.is_this):
-                raise _refusal(tier, owner)
+            if owner is None or not (owner.has_exited or owner.is_this_program):
+                raise _tier_in_use_error(tier, owner)
             await self._delete(client, requests, entry.key)
 
-    async def _delete(self, client: ConfmanClient, requests: LeaderRequests, key: str) -> None:
-        await requests.do(lambda leader: client.delete_entry(leader, self.namespace, key))
+    async def _delete(self, client: ClusterClient, requests: LeaderRequests, key: str) -> None:
+        await requests.run_on_leader(lambda leader: client.delete_entry(leader, self.namespace, key))
 
-    async def _withdraw(self, client: ConfmanClient, requests: LeaderRequests) -> None:
+    async def _withdraw(self, client: ClusterClient, requests: LeaderRequests) -> None:
         await self._delete(client, requests, self._key)
-        if not await requests.do(lambda leader: client.list_entries(leader, self.namespace)):
-            await requests.do(lambda leader: client.delete_namespace(leader, self.namespace))
+        if not await requests.run_on_leader(lambda leader: client.list_entries(leader, self.namespace)):
+            await requests.run_on_leader(lambda leader: client.delete_namespace(leader, self.namespace))
 
-    async def release(self, client: ConfmanClient, leader_of: LeaderOf, *, within_s: float = _RELEASE_WITHIN_S) -> bool:
+    async def release(
+        self, client: ClusterClient, leader_of: LeaderOf, *, within_s: float = _RELEASE_TIMEOUT_S
+    ) -> bool:
         """Release the tier, and return False if the cluster did not accept that in time.
 
         The leftover claim then names an ended process, and blocks no program on this machine.
         """
         try:
             async with asyncio.timeout(within_s):
-                await self._withdraw(client, LeaderRequests(leader_of, patience_s=_RELEASE_PATIENCE_S))
+                await self._withdraw(client, LeaderRequests(leader_of, stall_timeout_s=_RELEASE_RETRY_FOR_S))
         except (ClusterError, TimeoutError):
             return False
         finally:
-            self.forget()
+            self.release_local_lock()
         return True
 
-    def forget(self) -> None:
+    def release_local_lock(self) -> None:
         self._lock.release()
 
 
-async def _claims(client: ConfmanClient, node: str, namespace: str) -> list[tuple[Entry, Owner | None]]:
+async def _claims(client: ClusterClient, node: str, namespace: str) -> list[tuple[Entry, Owner | None]]:
     return [(entry, Owner.parse(entry.value)) for entry in await client.list_entries(node, namespace)]
 
 
-async def owners(client: ConfmanClient, node: str, tiers: Sequence[str]) -> dict[str, Owner]:
+async def owners(client: ClusterClient, node: str, tiers: Sequence[str]) -> dict[str, Owner]:
     """Return the current owner of each claimed tier. Programs on other machines are assumed to be running."""
     found: dict[str, Owner] = {}
     for tier in tiers:
         for _, owner in await _claims(client, node, owner_namespace(tier)):
-            if owner is not None and not owner.gone and (tier not in found or found[tier].is_this):
+            if owner is not None and not owner.has_exited and (tier not in found or found[tier].is_this_program):
                 found[tier] = owner
     return found

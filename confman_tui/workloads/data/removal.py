@@ -11,11 +11,11 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from confman_tui.clients.api import Entry, KeyReadOnlyError
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests, Progress, StoppedError
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import (
-    BEGINNING,
+    NAMESPACE_PREFIX,
     SHARED_NAMESPACES,
     TIERS,
     is_ours,
@@ -26,10 +26,10 @@ from confman_tui.settings.tiers import (
 from confman_tui.workloads.data.lease import Owner, owners
 from confman_tui.workloads.streams.lease_registry import revoke_registered
 
-PASSES = 5
+MAX_PASSES = 5
 """How often a namespace is emptied again when late writes keep filling it."""
-_FEW = 2
-_MOST_AT_ONCE = 100_000
+_MAX_SINGLE_DELETES = 2
+_MAX_KEYS_PER_ROUND = 100_000
 _MAX_ROUNDS = 100
 _SETTLE_S = 0.2
 """After this delay an emptied namespace is checked once more, for writes that were still in flight."""
@@ -58,13 +58,13 @@ class Survey:
     """The number of other programs' keys, where they were counted."""
 
 
-async def leftovers(client: ConfmanClient, node: str, *, claimed_elsewhere: bool = True) -> tuple[str, ...]:
+async def leftovers(client: ClusterClient, node: str, *, claimed_elsewhere: bool = True) -> tuple[str, ...]:
     """Return the benchmark's namespaces that no other program uses; see `survey`."""
     return (await survey(client, node, claimed_elsewhere=claimed_elsewhere)).free
 
 
 async def survey(
-    client: ConfmanClient, node: str, *, claimed_elsewhere: bool = True, other_keys: int | None = None
+    client: ClusterClient, node: str, *, claimed_elsewhere: bool = True, other_keys: int | None = None
 ) -> Survey:
     """Find the benchmark's data on the cluster, and who uses it.
 
@@ -80,11 +80,11 @@ async def survey(
             found.add(shared)
     used, free = [], set(found)
     for tier, owner in (await owners(client, node, tuple(TIERS))).items():
-        if owner.is_this:
+        if owner.is_this_program:
             continue
         of_tier = {*namespaces_of(TIERS[tier]), *workload_namespaces(tier), owner_namespace(tier)}
         used.append(UsedTier(tier, owner, tuple(sorted(found & of_tier))))
-        if owner.here or not claimed_elsewhere:
+        if owner.on_this_machine or not claimed_elsewhere:
             free -= {*of_tier, *SHARED_NAMESPACES}
     if client.system.facts.has_namespaces:
         count, unit = len(paths - found), "namespace"
@@ -95,16 +95,16 @@ async def survey(
     return Survey(others, tuple(sorted(free)), tuple(used), other_keys)
 
 
-async def count_other_keys(client: ConfmanClient, node: str) -> int:
+async def count_other_keys(client: ClusterClient, node: str) -> int:
     """Count other programs' keys that this user may see. The node scans all its keys for this."""
     try:
-        return max(0, await client.count_entries(node) - await client.count_entries(node, BEGINNING))
+        return max(0, await client.count_entries(node) - await client.count_entries(node, NAMESPACE_PREFIX))
     except KeyReadOnlyError:
         return 0
 
 
 async def remove(
-    client: ConfmanClient,
+    client: ClusterClient,
     leader_of: LeaderOf,
     namespaces: Sequence[str],
     progress: Progress,
@@ -127,7 +127,7 @@ async def remove(
     requests = LeaderRequests(leader_of, stop)
     if not set(SHARED_NAMESPACES).isdisjoint(namespaces):
         with contextlib.suppress(StoppedError):
-            if await requests.do(lambda leader: _others(client, leader, namespaces)):
+            if await requests.run_on_leader(lambda leader: _other_tiers_in_use(client, leader, namespaces)):
                 namespaces = [name for name in namespaces if name not in SHARED_NAMESPACES]
     if not namespaces:
         return
@@ -136,54 +136,58 @@ async def remove(
     async def delete(name: str) -> None:
         nonlocal done
         await revoke_registered(client, requests, name)
-        await requests.do(lambda leader: client.delete_namespace(leader, name))
-        await _empty(client, requests, name, lambda: progress(done, total))
+        await requests.run_on_leader(lambda leader: client.delete_namespace(leader, name))
+        await _empty_namespace(client, requests, name, lambda: progress(done, total))
         done += 1
         progress(done, total)
 
     async def look_again(name: str) -> None:
         nonlocal done
-        await _empty(client, requests, name, lambda: progress(done, total))
+        await _empty_namespace(client, requests, name, lambda: progress(done, total))
         done += 1
         progress(done, total)
 
     at_once = 1 if client.key_by_key else client.concurrency  # the keys of each are deleted concurrently
     progress(0, total)
     with contextlib.suppress(StoppedError):
-        await requests.each(namespaces, delete, at_once)
+        await requests.for_each(namespaces, delete, at_once)
         await asyncio.sleep(_SETTLE_S)
-        await requests.each(namespaces, look_again, at_once)
+        await requests.for_each(namespaces, look_again, at_once)
 
 
-async def _others(client: ConfmanClient, node: str, doomed: Sequence[str]) -> bool:
-    used = await owners(client, node, [tier for tier in TIERS if owner_namespace(tier) not in doomed])
-    return any(not owner.is_this for owner in used.values())
+async def _other_tiers_in_use(client: ClusterClient, node: str, to_delete: Sequence[str]) -> bool:
+    used = await owners(client, node, [tier for tier in TIERS if owner_namespace(tier) not in to_delete])
+    return any(not owner.is_this_program for owner in used.values())
 
 
-async def _empty(client: ConfmanClient, requests: LeaderRequests, name: str, on_deleted: Callable[[], None]) -> None:
+async def _empty_namespace(
+    client: ClusterClient, requests: LeaderRequests, name: str, on_deleted: Callable[[], None]
+) -> None:
     """Remove the entries that remain in a deleted namespace."""
-    for _ in range(PASSES):
-        strays = await requests.do(lambda leader: client.list_entries(leader, name, first=_FEW + 1))
+    for _ in range(MAX_PASSES):
+        strays = await requests.run_on_leader(
+            lambda leader: client.list_entries(leader, name, first=_MAX_SINGLE_DELETES + 1)
+        )
         if not strays:
             return
         if client.key_by_key:
             await delete_keys(client, requests, name, lambda key: True, on_deleted)
-        elif len(strays) <= _FEW:
+        elif len(strays) <= _MAX_SINGLE_DELETES:
             for stray in strays:
                 await delete_entry(client, requests, stray)
         else:
             # Deleting removes entries only if the namespace exists.
-            await requests.do(lambda leader: client.put_namespace(leader, name))
-            await requests.do(lambda leader: client.delete_namespace(leader, name))
+            await requests.run_on_leader(lambda leader: client.put_namespace(leader, name))
+            await requests.run_on_leader(lambda leader: client.delete_namespace(leader, name))
     raise ClusterError(f"the namespace {name} does not stay empty: something still writes to it")
 
 
-async def delete_entry(client: ConfmanClient, requests: LeaderRequests, entry: Entry) -> None:
-    await requests.do(lambda leader: client.delete_entry(leader, entry.namespace, entry.key))
+async def delete_entry(client: ClusterClient, requests: LeaderRequests, entry: Entry) -> None:
+    await requests.run_on_leader(lambda leader: client.delete_entry(leader, entry.namespace, entry.key))
 
 
 async def remove_keys(
-    client: ConfmanClient, leader_of: LeaderOf, namespace: str, doomed: Callable[[str], bool], stop: asyncio.Event
+    client: ClusterClient, leader_of: LeaderOf, namespace: str, to_delete: Callable[[str], bool], stop: asyncio.Event
 ) -> None:
     """Delete the keys that ``to_delete`` selects from a shared namespace, until ``stop`` is set.
 
@@ -192,42 +196,44 @@ async def remove_keys(
     if not is_ours(namespace):
         raise ValueError(f"not this program's namespace: {namespace}")
     with contextlib.suppress(StoppedError):
-        await delete_keys(client, LeaderRequests(leader_of, stop), namespace, doomed)
+        await delete_keys(client, LeaderRequests(leader_of, stop), namespace, to_delete)
 
 
 async def delete_keys(
-    client: ConfmanClient,
+    client: ClusterClient,
     requests: LeaderRequests,
     namespace: str,
-    doomed: Callable[[str], bool],
+    to_delete: Callable[[str], bool],
     on_deleted: Callable[[], None] = lambda: None,
 ) -> None:
     """Delete the chosen keys one by one. Raises StoppedError or ClusterError."""
 
     async def delete(key: str) -> None:
-        await requests.do(lambda leader: client.delete_entry(leader, namespace, key))
+        await requests.run_on_leader(lambda leader: client.delete_entry(leader, namespace, key))
         on_deleted()
 
     async def check_deleted(key: str) -> None:
         # Without a listing, nothing else would notice a plug-in whose delete has no effect.
-        if await requests.do(lambda leader: client.get_entry(leader, namespace, key)) is not None:
+        if await requests.run_on_leader(lambda leader: client.get_entry(leader, namespace, key)) is not None:
             raise ClusterError(f"{namespace}/{key} is still there after it was deleted")
 
     for _ in range(_MAX_ROUNDS):
-        keys = await requests.do(lambda leader: _doomed_keys(client, leader, namespace, doomed))
-        await requests.each(keys, delete, client.concurrency)
+        keys = await requests.run_on_leader(lambda leader: _keys_to_delete(client, leader, namespace, to_delete))
+        await requests.for_each(keys, delete, client.concurrency)
         if keys and client.key_by_key:
             await check_deleted(keys[0])
-        if len(keys) < _MOST_AT_ONCE:
+        if len(keys) < _MAX_KEYS_PER_ROUND:
             break
 
 
-async def _doomed_keys(client: ConfmanClient, node: str, namespace: str, doomed: Callable[[str], bool]) -> list[str]:
+async def _keys_to_delete(
+    client: ClusterClient, node: str, namespace: str, to_delete: Callable[[str], bool]
+) -> list[str]:
     keys: list[str] = []
     async with contextlib.aclosing(client.each_entry(node, namespace, values=False)) as entries:
         async for entry in entries:
-            if doomed(entry.key):
+            if to_delete(entry.key):
                 keys.append(entry.key)
-                if len(keys) == _MOST_AT_ONCE:
+                if len(keys) == _MAX_KEYS_PER_ROUND:
                     break
     return keys

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Collection
 from contextlib import aclosing, suppress
 
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems.replicas import ForwardsReads
@@ -15,12 +15,12 @@ CHECK_WITHIN_S = 2.0
 _RETRY_S = 0.1
 
 
-async def removal_text(client: ConfmanClient, view: ClusterView, namespaces: Collection[str]) -> str:
+async def removal_text(client: ClusterClient, view: ClusterView, namespaces: Collection[str]) -> str:
     """Return ``removed`` if every member confirms the removal, or else say which members do."""
     membership = view.membership
     members = [(member.name, member.endpoint) for member in membership.members]
     # In a split brain, an endpoint of the other half is in no member list.
-    members += [(url, url) for url in view.answering if not (membership.member(url) or url in membership.proxies)]
+    members += [(url, url) for url in view.responding if not (membership.member(url) or url in membership.proxies)]
     gone = await asyncio.gather(*(_is_gone(client, view, endpoint, namespaces) for _, endpoint in members))
     if all(gone):
         return "removed"
@@ -31,12 +31,12 @@ async def removal_text(client: ConfmanClient, view: ClusterView, namespaces: Col
 
 
 async def _is_gone(
-    client: ConfmanClient, view: ClusterView, node: str | None, namespaces: Collection[str]
+    client: ClusterClient, view: ClusterView, node: str | None, namespaces: Collection[str]
 ) -> bool | None:
     """Return whether a node has applied the deletion within a moment; None if its data can't be read."""
     gone = None
     has_own_copy = node == view.leader or not client.system.facts.is_plugin  # its followers may ask the leader
-    if node is not None and node in view.answering and has_own_copy:
+    if node is not None and node in view.responding and has_own_copy:
         with suppress(ClusterError, TimeoutError):
             async with asyncio.timeout(CHECK_WITHIN_S):
                 while not (gone := not await _holds_any(client, node, namespaces)):  # noqa: ASYNC110 (it polls a server)
@@ -44,7 +44,7 @@ async def _is_gone(
     return gone
 
 
-async def _holds_any(client: ConfmanClient, node: str, namespaces: Collection[str]) -> bool:
+async def _holds_any(client: ClusterClient, node: str, namespaces: Collection[str]) -> bool:
     if not isinstance(client.system, ForwardsReads):
         return any(found.path in namespaces for found in await client.list_namespaces(node))
     for name in namespaces:

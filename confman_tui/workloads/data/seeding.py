@@ -13,26 +13,26 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from confman_tui.clients.api import Entry
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests, Progress, StoppedError
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import Tier, is_ours, namespaces_of
 from confman_tui.workloads.data.key_registry import Key
-from confman_tui.workloads.data.removal import PASSES, delete_keys
+from confman_tui.workloads.data.removal import MAX_PASSES, delete_keys
 from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.keyspace import KeySpace
 
-SMALL_AT_ONCE = 64
+SMALL_REQUEST_CONCURRENCY = 64
 """A leader replicates waiting requests together, so many small requests are sent at once."""
-_SMALL_BYTES = 16 * 1024
+_MAX_SMALL_REQUEST_BYTES = 16 * 1024
 """Counts a request's values. Many larger requests at once would delay the leader's heartbeats."""
-_FEW_EXTRA = 2
-_FINISH_S = 0.4
+_MAX_SINGLE_DELETES = 2
+_STOP_GRACE_S = 0.4
 """How long restoring a namespace may continue after a stop."""
 
 
 async def seed(
-    client: ConfmanClient,
+    client: ClusterClient,
     leader_of: LeaderOf,
     tier: Tier,
     payload_bytes: int,
@@ -45,18 +45,20 @@ async def seed(
     """
     requests = LeaderRequests(leader_of, stop)
     names = namespaces_of(tier)
-    keys = [(name, key) for name in names for key in _fresh_keys(tier.keys_per_namespace)]
+    keys = [(name, key) for name in names for key in _random_keys(tier.keys_per_namespace)]
 
     async def make(name: str) -> None:
-        await requests.do(lambda leader: client.put_namespace(leader, name, f"confman-tui, tier {tier.name}"))
+        await requests.run_on_leader(
+            lambda leader: client.put_namespace(leader, name, f"confman-tui, tier {tier.name}")
+        )
 
     with contextlib.suppress(StoppedError):
-        await requests.each(names, make, client.concurrency)
+        await requests.for_each(names, make, client.concurrency)
     return await _write_until_stopped(client, requests, keys, payload_bytes, progress)
 
 
 async def fill(
-    client: ConfmanClient,
+    client: ClusterClient,
     leader_of: LeaderOf,
     namespaces: Sequence[str],
     count: int,
@@ -71,12 +73,12 @@ async def fill(
     if not all(is_ours(name) for name in namespaces):
         raise ValueError("not this program's namespaces")
     requests = LeaderRequests(leader_of, stop)
-    keys = [(namespaces[number % len(namespaces)], key) for number, key in enumerate(_fresh_keys(count))]
+    keys = [(namespaces[number % len(namespaces)], key) for number, key in enumerate(_random_keys(count))]
     return await _write_until_stopped(client, requests, keys, payload_bytes, progress)
 
 
 async def seed_key_space(
-    client: ConfmanClient,
+    client: ClusterClient,
     leader_of: LeaderOf,
     keys: KeySpace,
     sizes: Mapping[int, float],
@@ -91,7 +93,9 @@ async def seed_key_space(
         by_size[size].append(keys.key(number))
 
     async def create(name: str) -> None:
-        await requests.do(lambda leader: client.put_namespace(leader, name, "confman-tui, keys of a workload"))
+        await requests.run_on_leader(
+            lambda leader: client.put_namespace(leader, name, "confman-tui, keys of a workload")
+        )
 
     def note(written: Sequence[Key]) -> None:
         nonlocal done
@@ -99,13 +103,13 @@ async def seed_key_space(
         progress(done, keys.count)
 
     with contextlib.suppress(StoppedError):
-        await requests.each({keys.key(0)[0], keys.key(keys.count - 1)[0]}, create, client.concurrency)
+        await requests.for_each({keys.key(0)[0], keys.key(keys.count - 1)[0]}, create, client.concurrency)
         for size, of_size in by_size.items():
             await _write(client, requests, of_size, size, note)
 
 
 async def _write_until_stopped(
-    client: ConfmanClient, requests: LeaderRequests, keys: Sequence[Key], value_bytes: int, progress: Progress
+    client: ClusterClient, requests: LeaderRequests, keys: Sequence[Key], value_bytes: int, progress: Progress
 ) -> tuple[Key, ...]:
     """Write the keys until a stop, and return those that were written."""
     written = set[Key]()
@@ -121,7 +125,7 @@ async def _write_until_stopped(
 
 
 async def _write(
-    client: ConfmanClient,
+    client: ClusterClient,
     requests: LeaderRequests,
     keys: Sequence[Key],
     value_bytes: int,
@@ -133,14 +137,16 @@ async def _write(
     async def write(first: int) -> None:
         some = keys[first : first + size]
         entries = [Entry(*key, seeded_value(*key, value_bytes)) for key in some]
-        await requests.do(lambda leader: client.put_entries(leader, entries))
+        await requests.run_on_leader(lambda leader: client.put_entries(leader, entries))
         note(some)
 
-    small = size * value_bytes <= _SMALL_BYTES and not client.system.facts.connection_limit
-    await requests.each(range(0, len(keys), size), write, SMALL_AT_ONCE if small else client.concurrency)
+    small = size * value_bytes <= _MAX_SMALL_REQUEST_BYTES and not client.system.facts.connection_limit
+    await requests.for_each(
+        range(0, len(keys), size), write, SMALL_REQUEST_CONCURRENCY if small else client.concurrency
+    )
 
 
-def _fresh_keys(count: int) -> list[str]:
+def _random_keys(count: int) -> list[str]:
     keys: dict[str, None] = {}
     while len(keys) < count:
         keys[f"key-{secrets.token_hex(6)}"] = None
@@ -148,7 +154,7 @@ def _fresh_keys(count: int) -> list[str]:
 
 
 async def reset_to_seeded(
-    client: ConfmanClient,
+    client: ClusterClient,
     leader_of: LeaderOf,
     namespaces: Sequence[str],
     keys: Iterable[Key],
@@ -174,43 +180,43 @@ async def reset_to_seeded(
     for name, key in keys:
         if name in seeded:
             seeded[name].add(key)
-    requests = LeaderRequests(leader_of, stop, finish_s=_FINISH_S)
+    requests = LeaderRequests(leader_of, stop, finish_s=_STOP_GRACE_S)
     progress(0, len(namespaces))
     for number, name in enumerate(namespaces, start=1):
         if stop.is_set():
             return
         try:
-            await _reset_one(client, requests, name, seeded[name], value_bytes)
+            await _reset_namespace(client, requests, name, seeded[name], value_bytes)
         except StoppedError:
             raise ClusterError(f"stopped while {name} was put back: not all of its seeded keys may be there") from None
         progress(number, len(namespaces))
 
 
-async def _reset_one(
-    client: ConfmanClient, requests: LeaderRequests, name: str, seeded: set[str], value_bytes: int
+async def _reset_namespace(
+    client: ClusterClient, requests: LeaderRequests, name: str, seeded: set[str], value_bytes: int
 ) -> None:
     async def delete(key: str) -> None:
-        await requests.do(lambda leader: client.delete_entry(leader, name, key))
+        await requests.run_on_leader(lambda leader: client.delete_entry(leader, name, key))
 
-    for _ in range(PASSES):
-        found = await requests.do(lambda leader: _look_at(client, leader, name, seeded))
+    for _ in range(MAX_PASSES):
+        found = await requests.run_on_leader(lambda leader: _scan_namespace(client, leader, name, seeded))
         missing = seeded - found.seeded
         if not found.extra and not missing:
             return
         if client.key_by_key:
             await delete_keys(client, requests, name, lambda key: key not in seeded)
-        elif len(found.extra) > len(seeded) + _FEW_EXTRA:
-            await requests.do(lambda leader: client.delete_namespace(leader, name))
-            await requests.do(lambda leader: client.put_namespace(leader, name))
+        elif len(found.extra) > len(seeded) + _MAX_SINGLE_DELETES:
+            await requests.run_on_leader(lambda leader: client.delete_namespace(leader, name))
+            await requests.run_on_leader(lambda leader: client.put_namespace(leader, name))
             missing = seeded
         else:
-            await requests.each(found.extra, delete, client.concurrency)
+            await requests.for_each(found.extra, delete, client.concurrency)
         await _write(client, requests, [(name, key) for key in sorted(missing)], value_bytes)
     raise ClusterError(f"the namespace {name} does not stay as it was seeded: something still writes to it")
 
 
 @dataclass(frozen=True, slots=True)
-class _Found:
+class _NamespaceContent:
     """The keys found in a namespace."""
 
     seeded: set[str]
@@ -218,12 +224,12 @@ class _Found:
     """Other keys, only as many as are needed to choose how to reset the namespace."""
 
 
-async def _look_at(client: ConfmanClient, node: str, name: str, seeded: set[str]) -> _Found:
-    found = _Found(set(), [])
+async def _scan_namespace(client: ClusterClient, node: str, name: str, seeded: set[str]) -> _NamespaceContent:
+    found = _NamespaceContent(set(), [])
     async with contextlib.aclosing(client.each_entry(node, name, values=False)) as entries:
         async for entry in entries:
             if entry.key in seeded:
                 found.seeded.add(entry.key)
-            elif len(found.extra) <= len(seeded) + _FEW_EXTRA:
+            elif len(found.extra) <= len(seeded) + _MAX_SINGLE_DELETES:
                 found.extra.append(entry.key)
     return found

@@ -11,16 +11,16 @@ import contextlib
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import UsageError
-from confman_tui.settings.values import size_words
+from confman_tui.settings.values import format_size
 from confman_tui.systems.vitals import Vitals
 
 USABLE_SHARE = 0.95
 """The rest of the quota is for other clients, and for deleting our keys."""
 DEFAULT_QUOTA = 2 * 1024**3
 """etcd's default, assumed for nodes that report their size but not their quota."""
-ASK_WITHIN_S = 5.0
+QUERY_TIMEOUT_S = 5.0
 _ENTRY_BYTES, _UNUSED_BYTES = 200, 4096
 """An entry takes room for its key and revisions, and leaves up to a page of the store unused."""
 
@@ -41,38 +41,40 @@ class Space:
     """The endpoints whose quota was read."""
 
     @classmethod
-    async def on(cls, client: ConfmanClient, nodes: Iterable[str]) -> Space:
+    async def query(cls, client: ClusterClient, nodes: Iterable[str]) -> Space:
         """Query the nodes' free space, if their system has a quota. A slow node does not hide the others."""
         found: dict[str, Vitals] = {}
 
         async def ask(node: str) -> None:
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(ASK_WITHIN_S):
+                async with asyncio.timeout(QUERY_TIMEOUT_S):
                     found[node] = await client.database(node)
 
         await asyncio.gather(*map(ask, nodes))
         read_on = frozenset(node for node, vitals in found.items() if vitals.quota_bytes is not None)
-        return replace(cls.of(list(found.values())), read_on=read_on)
+        return replace(cls.from_vitals(list(found.values())), read_on=read_on)
 
     @classmethod
-    def of(cls, nodes: Sequence[Vitals]) -> Space:
+    def from_vitals(cls, nodes: Sequence[Vitals]) -> Space:
         nodes = [node for node in nodes if (node.quota_bytes or 0) >= 0]  # a negative quota is none
-        told = min(filter(None, (node.quota_bytes for node in nodes)), default=None)
+        reported_quota = min(filter(None, (node.quota_bytes for node in nodes)), default=None)
         spaces = []
         for node in nodes:
             used = max(node.db_bytes or 0, node.db_in_use_bytes or 0)
-            if told is None and used > DEFAULT_QUOTA:
+            if reported_quota is None and used > DEFAULT_QUOTA:
                 return cls(assumed=True)
             if used or node.quota_bytes:
-                limit = int(USABLE_SHARE * (node.quota_bytes or told or DEFAULT_QUOTA))
-                spaces.append(cls(max(0, limit - used), limit, used - (node.db_in_use_bytes or used), told is None))
+                limit = int(USABLE_SHARE * (node.quota_bytes or reported_quota or DEFAULT_QUOTA))
+                spaces.append(
+                    cls(max(0, limit - used), limit, used - (node.db_in_use_bytes or used), reported_quota is None)
+                )
         return min(spaces, key=lambda space: space.left or 0, default=cls())
 
-    def at(self, db_bytes: int) -> Space:
+    def with_db_size(self, db_bytes: int) -> Space:
         """Return the free space when the largest database has this size."""
         return self if self.limit is None else replace(self, left=max(0, self.limit - db_bytes))
 
-    def holds(self, entries: float, value_bytes: int) -> bool:
+    def fits(self, entries: float, value_bytes: int) -> bool:
         return self.left is None or stored_bytes(entries, value_bytes) <= self.left
 
     def check(self, what: str, entries: float, value_bytes: int) -> None:
@@ -84,10 +86,10 @@ class Space:
         if self.left is not None and size > self.left:
             fix = "compact its history and defragment it"
             if self.reclaimable >= size - self.left:
-                fix = f"defragment it, which frees {size_words(self.reclaimable)}"
+                fix = f"defragment it, which frees {format_size(self.reclaimable)}"
             raise UsageError(
-                f"{what} would take up to {size_words(size)} on each node, and "
-                f"{size_words(self.left or 0)} of the cluster's quota is left: write less, or {fix}"
+                f"{what} would take up to {format_size(size)} on each node, and "
+                f"{format_size(self.left or 0)} of the cluster's quota is left: write less, or {fix}"
             )
 
 

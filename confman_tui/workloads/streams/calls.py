@@ -11,7 +11,7 @@ from typing import Generic, TypeVar
 from confman_tui.clients import bounds
 from confman_tui.clients.answers import error_of
 from confman_tui.clients.api import KeyReadOnlyError, KeyRefusedError, RejectedError
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import Kind, Operation
@@ -31,24 +31,24 @@ def stream_connections(watchers: int, leases: int) -> int:
     return watchers + 2 * CONNECTIONS if watchers or leases else 0
 
 
-async def rest(seconds: float, unless: asyncio.Event) -> None:
+async def sleep_unless(seconds: float, unless: asyncio.Event) -> None:
     with suppress(TimeoutError):
         async with asyncio.timeout(seconds):
             await unless.wait()
 
 
-async def perform(client: ConfmanClient, node: str, call: Call[_T], limit: int = bounds.MB) -> _T:
+async def send_call(client: ClusterClient, node: str, call: Call[_T], limit: int = bounds.MB) -> _T:
     """Send a call's requests to one node. Raises ClusterError."""
     try:
         request = next(call)
         while True:
-            answer = await client.invoke(node, request, limit, bulk=True)
+            response = await client.invoke(node, request, limit, bulk=True)
             try:
-                request = call.send(Response(answer.status, answer.body))
+                request = call.send(Response(response.status, response.body))
             except MALFORMED:
-                error = error_of(answer, node, client.system)
+                error = error_of(response, node, client.system)
                 if isinstance(error, KeyReadOnlyError) and request.path.startswith("/v1/session/"):
-                    error = KeyReadOnlyError(f"{answer.status} from {node}: the token needs session:write")
+                    error = KeyReadOnlyError(f"{response.status} from {node}: the token needs session:write")
                 raise error from None
     except StopIteration as done:
         result: _T = done.value
@@ -74,7 +74,7 @@ class Caller:
     """What watchers and lease holders share: a client, the members that are up, and the history."""
 
     def __init__(
-        self, client: ConfmanClient, members: Sequence[str], record: Callable[[Operation], None], clock: Clock
+        self, client: ClusterClient, members: Sequence[str], record: Callable[[Operation], None], clock: Clock
     ) -> None:
         self.client, self.record, self.clock = client, record, clock
         self.system = STREAMS[client.system.facts.name]
@@ -84,7 +84,7 @@ class Caller:
         """The message of the latest failure."""
         self.refused = False
         """Whether a request was refused in a way that a retry can't fix."""
-        self._turns = asyncio.Semaphore(CONNECTIONS)
+        self._request_slots = asyncio.Semaphore(CONNECTIONS)
         self._stalled: dict[str, float] = {}
         """Members whose last request timed out, and when each may get the next. Consul counts an abandoned request
         against its connection limit for as long as it hangs, so they get one at a time."""
@@ -95,15 +95,15 @@ class Caller:
 
     async def attempt(self, turn: int, call: Call[_T], timeout_s: float) -> Attempt[_T]:
         """Try a call once. The wait for a free connection is not part of its time."""
-        async with self._turns:
-            return await self.attempt_now(await self._available(turn, timeout_s), call, timeout_s)
+        async with self._request_slots:
+            return await self.attempt_now(await self._wait_for_member(turn, timeout_s), call, timeout_s)
 
     async def attempt_now(self, node: str, call: Call[_T], timeout_s: float) -> Attempt[_T]:
         """Try a call once, without waiting for a free connection."""
         start, result = self.clock(), None
         try:
             async with asyncio.timeout(timeout_s):
-                result = await perform(self.client, node, call)
+                result = await send_call(self.client, node, call)
             self._stalled.pop(node, None)
         except TimeoutError:
             self._stalled.setdefault(node, 0.0)
@@ -114,7 +114,7 @@ class Caller:
             self.refused |= isinstance(error, KeyRefusedError | KeyReadOnlyError | RejectedError)
         return Attempt(node, start, self.clock(), result)
 
-    async def _available(self, turn: int, timeout_s: float) -> str:
+    async def _wait_for_member(self, turn: int, timeout_s: float) -> str:
         while True:
             for node in map(self.member, range(turn, turn + len(self.members))):
                 if node not in self._stalled:

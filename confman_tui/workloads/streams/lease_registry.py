@@ -5,35 +5,37 @@ from __future__ import annotations
 import re
 
 from confman_tui.clients import bounds
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.systems.streams import STREAMS
-from confman_tui.workloads.streams.calls import CONNECTIONS, perform
+from confman_tui.workloads.streams.calls import CONNECTIONS, send_call
 
 KEY = "leases"
 """The registry's key, in the first namespace of the run's tier."""
 MAX_SERIALS = 999_999
 
 
-async def register(client: ConfmanClient, node: str, namespace: str, run: int, serials: int) -> None:
+async def register(client: ClusterClient, node: str, namespace: str, run: int, serials: int) -> None:
     """Note that this run may grant leases with serial numbers below ``serials``. Raises ClusterError."""
     await client.put_entry(node, namespace, KEY, f"{run:016x}+{serials}")
 
 
-async def revoke_registered(client: ConfmanClient, requests: LeaderRequests, namespace: str) -> None:
+async def revoke_registered(client: ClusterClient, requests: LeaderRequests, namespace: str) -> None:
     """Revoke the leases that are registered in a namespace, if any. Raises ClusterError or StoppedError."""
     system = STREAMS.get(client.system.facts.name)
     if system is None or not namespace.endswith("-000"):
         return
-    entry = await requests.do(lambda node: client.get_entry(node, namespace, KEY))
+    entry = await requests.run_on_leader(lambda node: client.get_entry(node, namespace, KEY))
     found = re.fullmatch(r"([0-3][0-9a-f]{15})\+([0-9]{1,6})", entry.value) if entry else None
     if found is None:
         return
     run, serials = int(found[1], 16), int(found[2])
 
     async def revoke(lease_id: str) -> None:
-        await requests.do(lambda node: perform(client, node, system.revoke(lease_id)))
+        await requests.run_on_leader(lambda node: send_call(client, node, system.revoke(lease_id)))
 
-    leases = await requests.do(lambda node: perform(client, node, system.granted(run, serials), bounds.KEPT_LIST_BYTES))
-    await requests.each(leases, revoke, CONNECTIONS)
-    await requests.do(lambda node: client.delete_entry(node, namespace, KEY))
+    leases = await requests.run_on_leader(
+        lambda node: send_call(client, node, system.granted(run, serials), bounds.MAX_BUFFERED_BYTES)
+    )
+    await requests.for_each(leases, revoke, CONNECTIONS)
+    await requests.run_on_leader(lambda node: client.delete_entry(node, namespace, KEY))

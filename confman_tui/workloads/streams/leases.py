@@ -11,11 +11,11 @@ from confman_tui.history.operation import Kind
 from confman_tui.history.stream_records import FINAL
 from confman_tui.systems.streams.interface import GrantedLease, LeaseState
 from confman_tui.workloads.streams import lease_registry
-from confman_tui.workloads.streams.calls import RETRY_S, Caller, rest
+from confman_tui.workloads.streams.calls import RETRY_S, Caller, sleep_unless
 
 MAX_RENEWALS_PER_S = 300
 """All renewals come from one process, which needs headroom to catch up after an election."""
-RENEWALS_PER_TTL = 3
+MIN_RENEWALS_PER_TTL = 3
 """As in etcd's own client."""
 _USUAL_RENEWALS_PER_S = 100
 _RENEW_TIMEOUT_S = 1.0
@@ -29,7 +29,7 @@ class LeaseHolders:
     def __init__(self, caller: Caller, namespace: str, leases: int, ttl_s: int) -> None:
         self._caller, self._namespace, self._count, self._ttl_s = caller, namespace, leases, ttl_s
         # Frequent renewals show a revocation while the last acknowledged one still covers it.
-        self._every_s = min(max(ttl_s / 10, leases / _USUAL_RENEWALS_PER_S), ttl_s / RENEWALS_PER_TTL)
+        self._every_s = min(max(ttl_s / 10, leases / _USUAL_RENEWALS_PER_S), ttl_s / MIN_RENEWALS_PER_TTL)
         self._run = secrets.randbits(61) | 1 << 61
         self._serials = count()
         self._registered = 0
@@ -53,7 +53,7 @@ class LeaseHolders:
         await asyncio.gather(*self._holders)
 
     async def _hold(self, holder: int, lease: GrantedLease) -> None:
-        await rest(self._every_s * holder / self._count, self._finishing)
+        await sleep_unless(self._every_s * holder / self._count, self._finishing)
         for turn in count(holder):
             mark = FINAL if self._finishing.is_set() else 0
             caller = self._caller
@@ -63,11 +63,11 @@ class LeaseHolders:
             if ttl_s:
                 if mark:
                     return
-                await rest(renewal.start + self._every_s - caller.clock(), self._finishing)
+                await sleep_unless(renewal.start + self._every_s - caller.clock(), self._finishing)
             elif ttl_s == 0 and await self._is_gone(holder, lease, turn, mark):
                 if mark:
                     return
-                await rest(self._every_s, self._finishing)
+                await sleep_unless(self._every_s, self._finishing)
                 lease = await self._grant(holder)
             else:
                 await self._back_off()

@@ -10,21 +10,21 @@ from dataclasses import dataclass
 from itertools import count
 
 from confman_tui.clients import bounds
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import FINAL
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems.streams.interface import MALFORMED, Call, Changes, Response
-from confman_tui.workloads.streams.calls import RETRY_S, Caller, rest
+from confman_tui.workloads.streams.calls import RETRY_S, Caller, sleep_unless
 
 WRITERS = 24
 """Enough to keep the rate while writes hang at a failed leader, so that they don't lengthen the measured silence."""
 _PUT_TIMEOUT_S = 1.0
-_PATIENT_S = 5.0
-_SILENT_S = 3.0
+_FIRST_AND_LAST_PUT_TIMEOUT_S = 5.0
+_CATCH_UP_TIMEOUT_S = 3.0
 """How long a watcher may take to deliver the last write before it is moved to another member."""
-_HOME_S = 1.0
+_RETRY_HOME_AFTER_S = 1.0
 """How long a watcher stays with another member before it tries its own again."""
 _OPENS_PER_S = 200
 
@@ -38,7 +38,7 @@ def writes_per_s(watchers: int) -> float:
 class _Watcher:
     number: int
     home: str
-    after: int
+    last_revision: int
     node: str = ""
     deadline: asyncio.Timeout | None = None
     """The timeout of the open watch; set only to move the watcher to another member."""
@@ -47,7 +47,7 @@ class _Watcher:
 class Watchers:
     """Runs the watchers, which like real clients stay with a silent member, and resume elsewhere after an error."""
 
-    def __init__(self, caller: Caller, client: ConfmanClient, key: str, watchers: int, consistency: str) -> None:
+    def __init__(self, caller: Caller, client: ClusterClient, key: str, watchers: int, consistency: str) -> None:
         """``client`` holds the watches. For blocking queries it needs a connection each and a timeout of a minute."""
         self._caller, self._client, self._key = caller, client, key
         self._count, self._consistency = watchers, consistency
@@ -68,7 +68,7 @@ class Watchers:
             self._watchers.append(_Watcher(number, self._caller.member(number), first - 1))
             tasks.create_task(self._watch(self._watchers[-1]))
             await asyncio.sleep(1 / _OPENS_PER_S)
-        while await self._behind(first):
+        while await self._wait_for_revision(first):
             pass
         self._writers = [tasks.create_task(self._write(number)) for number in range(self._writer_count)]
 
@@ -78,18 +78,18 @@ class Watchers:
         self._finishing.set()
         await asyncio.gather(*self._writers)
         last = await self._put_until_acknowledged(FINAL)
-        while behind := await self._behind(last):
+        while behind := await self._wait_for_revision(last):
             for watcher in behind:
                 if watcher.deadline is not None and not watcher.deadline.expired():
-                    self._record(watcher, WriteOutcome.UNKNOWN, watcher.after)
+                    self._record(watcher, WriteOutcome.UNKNOWN, watcher.last_revision)
                     watcher.deadline.reschedule(0)
 
-    async def _behind(self, revision: int) -> list[_Watcher]:
+    async def _wait_for_revision(self, revision: int) -> list[_Watcher]:
         """Return the watchers that don't reach a revision within `_CATCH_UP_TIMEOUT_S`."""
         behind = self._watchers
-        for _ in range(round(_SILENT_S / RETRY_S)):
+        for _ in range(round(_CATCH_UP_TIMEOUT_S / RETRY_S)):
             await asyncio.sleep(RETRY_S)
-            if not (behind := [watcher for watcher in behind if watcher.after < revision]):
+            if not (behind := [watcher for watcher in behind if watcher.last_revision < revision]):
                 break
         return behind
 
@@ -97,7 +97,7 @@ class Watchers:
         clock, step = self._caller.clock, 1 / writes_per_s(self._count)
         due, period = clock() + writer * step, self._writer_count * step
         for turn in count(writer):
-            await rest(due - clock(), self._finishing)
+            await sleep_unless(due - clock(), self._finishing)
             if self._finishing.is_set():
                 return
             await self._put(turn, 0, _PUT_TIMEOUT_S)
@@ -121,14 +121,14 @@ class Watchers:
     async def _put_until_acknowledged(self, mark: int) -> int:
         turns = count()
         while True:
-            if revision := await self._put(next(turns), mark, _PATIENT_S):
+            if revision := await self._put(next(turns), mark, _FIRST_AND_LAST_PUT_TIMEOUT_S):
                 return revision
             await asyncio.sleep(RETRY_S)
 
     async def _watch(self, watcher: _Watcher) -> None:
         watcher.node = watcher.home
         for turn in count(watcher.number):
-            self._record(watcher, WriteOutcome.ACKNOWLEDGED, watcher.after)
+            self._record(watcher, WriteOutcome.ACKNOWLEDGED, watcher.last_revision)
             try:
                 async with asyncio.timeout(None) as watcher.deadline:
                     await self._follow(watcher)
@@ -152,13 +152,13 @@ class Watchers:
                     times = (self._sent[number] if timed else now, now)
                     event = (number, *times, watcher.node, WriteOutcome.ACKNOWLEDGED, None, watcher.number, revision)
                     caller.record(Operation(Kind.WATCH_EVENT, "", "", *event))
-                    watcher.after = max(watcher.after, revision)
-                if changes.compacted > watcher.after + 1:
+                    watcher.last_revision = max(watcher.last_revision, revision)
+                if changes.compacted > watcher.last_revision + 1:
                     self._record(watcher, WriteOutcome.CONFLICT, changes.compacted - 1)
-                    watcher.after = changes.compacted - 1
+                    watcher.last_revision = changes.compacted - 1
                 if changes.error:
                     raise ClusterError(f"{watcher.node}: {changes.error}")
-                away = watcher.node != watcher.home and now - opened > _HOME_S
+                away = watcher.node != watcher.home and now - opened > _RETRY_HOME_AFTER_S
                 if away and watcher.home in caller.members and not self._finishing.is_set():
                     return
         raise ClusterError(f"{watcher.node} closed the watch")
@@ -166,18 +166,20 @@ class Watchers:
     async def _messages(self, watcher: _Watcher) -> AsyncGenerator[Changes]:
         system = self._caller.system
         while not system.every_event:
-            request = system.watch(self._key, watcher.after, self._consistency)
-            answer = await self._client.invoke(watcher.node, request, bounds.MB)
-            changes = system.changes(Response(answer.status, answer.body))
-            if any(revision > watcher.after for revision, _ in changes.events):
+            request = system.watch(self._key, watcher.last_revision, self._consistency)
+            response = await self._client.invoke(watcher.node, request, bounds.MB)
+            changes = system.changes(Response(response.status, response.body))
+            if any(revision > watcher.last_revision for revision, _ in changes.events):
                 yield changes
             else:  # a blocking query may return without news
                 await asyncio.sleep(RETRY_S)
-        async with aclosing(self._client.follow(watcher.node, system.watch(self._key, watcher.after, ""))) as lines:
+        async with aclosing(
+            self._client.stream_lines(watcher.node, system.watch(self._key, watcher.last_revision, ""))
+        ) as lines:
             async for line in lines:
                 yield system.changes(Response(200, line))
 
     def _record(self, watcher: _Watcher, outcome: WriteOutcome, revision: int) -> None:
         now = self._caller.clock()
-        fields = (watcher.after, now, now, watcher.node, outcome, None, watcher.number, revision)
+        fields = (watcher.last_revision, now, now, watcher.node, outcome, None, watcher.number, revision)
         self._caller.record(Operation(Kind.WATCH_OPEN, "", "", *fields))

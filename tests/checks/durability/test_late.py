@@ -2,8 +2,8 @@
 
 import asyncio
 
-from confman_tui.checks.durability.late import LateReading, LateWrites
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.checks.durability.late import LatePhantomResult, RefusedWrites
+from confman_tui.clients.client import ClusterClient
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.history.write_verdict import Breach
@@ -27,10 +27,10 @@ def appears(trio, number, *nodes, value=""):
 
 
 async def reading_of(late, trio, *nodes, stop=False):
-    reading, stopped = LateReading(), asyncio.Event()
+    reading, stopped = LatePhantomResult(), asyncio.Event()
     if stop:
         stopped.set()
-    async with ConfmanClient("confman_dev_abc123", nodes=trio.urls) as client:
+    async with ClusterClient("confman_dev_abc123", nodes=trio.urls) as client:
         urls = [trio.urls[node] for node in nodes]
         await late.read(client, urls, trio.urls, stopped, reading)
     return reading
@@ -40,9 +40,9 @@ REFUSED, UNKNOWN, ACKNOWLEDGED = WriteOutcome.REFUSED, WriteOutcome.UNKNOWN, Wri
 
 
 async def test_a_late_phantom_is_reported_once_with_its_run_and_each_nodes_value():
-    late = LateWrites()
-    await late.take_in("write-1u", ledger_of(ACKNOWLEDGED, REFUSED, UNKNOWN, REFUSED), 16, 100, ())
-    await late.take_in("write-10u", ledger_of(REFUSED, REFUSED, first=10), 16, 100, {f"{SPACES[0]}/key-{10:012x}"})
+    late = RefusedWrites()
+    await late.add_run("write-1u", ledger_of(ACKNOWLEDGED, REFUSED, UNKNOWN, REFUSED), 16, 100, ())
+    await late.add_run("write-10u", ledger_of(REFUSED, REFUSED, first=10), 16, 100, {f"{SPACES[0]}/key-{10:012x}"})
     assert (len(late), late.unread, late.last_ended) == (4, 4, 13.0)
     async with Trio() as trio:
         for number in (0, 2):  # acknowledged, unknown: neither may be a phantom
@@ -63,8 +63,8 @@ async def test_a_late_phantom_is_reported_once_with_its_run_and_each_nodes_value
 
 
 async def test_unreadable_keys_are_counted():
-    late = LateWrites()
-    await late.take_in("write-1u", ledger_of(REFUSED, REFUSED), 16, 100, ())
+    late = RefusedWrites()
+    await late.add_run("write-1u", ledger_of(REFUSED, REFUSED), 16, 100, ())
     async with Trio() as trio:
         appears(trio, 0, 0, 1, 2)
         for nodes, stop in (((0, 1, 2), True), ((), False)):

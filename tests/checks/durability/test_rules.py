@@ -6,14 +6,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.checks.durability.rules import Demand, Fate, KeyState, VerificationCounts, fate_of
+from confman_tui.checks.durability.rules import KeyExpectation, KeyState, VerificationCounts, WriteFate, write_fate
 from confman_tui.core.quorum import quorum_of
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Breach
 from tests.support.operations import put
 
 WRITTEN, REFUSED, STRANGE = 1, 2, 3
-ACKNOWLEDGED = Demand(WriteOutcome.ACKNOWLEDGED, (WRITTEN,), (REFUSED,), put("n", "k", 1, 0.0, 1.0))
+ACKNOWLEDGED = KeyExpectation(WriteOutcome.ACKNOWLEDGED, (WRITTEN,), (REFUSED,), put("n", "k", 1, 0.0, 1.0))
 WRONG = (KeyState.ABSENT, KeyState.OTHER, KeyState.PHANTOM)
 
 answers = st.lists(
@@ -38,18 +38,18 @@ def holders(nodes):
 @given(answers)
 def test_a_verdict_holds_whatever_the_unread_nodes_hold(nodes):
     shown, behind = shown_and_behind(nodes)
-    fate = fate_of(len(nodes), shown, behind)
+    fate = write_fate(len(nodes), shown, behind)
     possible = holders(nodes)
     lacking = {len(nodes) - count for count in possible}
     least = quorum_of(len(nodes))
-    assert (fate is Fate.LOST) == all(count >= least for count in lacking), "a majority lacks it, in every case"
+    assert (fate is WriteFate.LOST) == all(count >= least for count in lacking), "a majority lacks it, in every case"
     all_right = all(state is KeyState.GOOD for state in shown.values())
-    assert (fate is Fate.KEPT) == (all_right and all(count >= least for count in possible))
-    if fate is Fate.DIVERGED:
+    assert (fate is WriteFate.KEPT) == (all_right and all(count >= least for count in possible))
+    if fate is WriteFate.DIVERGED:
         assert any(state in WRONG and node not in behind for node, state in shown.items())
-    if fate is Fate.NOT_CAUGHT_UP:
+    if fate is WriteFate.NOT_CAUGHT_UP:
         assert all(node in behind for node, state in shown.items() if state in WRONG)
-    if fate is Fate.UNPROVEN:
+    if fate is WriteFate.UNPROVEN:
         assert min(possible) < least <= max(possible), "the nodes that were not read decide"
 
 
@@ -59,18 +59,22 @@ def test_fewer_than_a_majority_never_proves_that_a_write_was_kept_or_lost(
 ):
     shown, behind = shown_and_behind(nodes)
     if len(shown) < quorum_of(len(nodes)):
-        assert fate_of(len(nodes), shown, behind) in (Fate.DIVERGED, Fate.NOT_CAUGHT_UP, Fate.UNPROVEN)
+        assert write_fate(len(nodes), shown, behind) in (
+            WriteFate.DIVERGED,
+            WriteFate.NOT_CAUGHT_UP,
+            WriteFate.UNPROVEN,
+        )
 
 
 @given(answers, st.sampled_from([KeyState.GOOD, *WRONG]))
 def test_a_further_node_never_takes_a_loss_or_a_difference_back(nodes, more):
     shown, behind = shown_and_behind(nodes)
-    before = fate_of(len(nodes), shown, behind)
+    before = write_fate(len(nodes), shown, behind)
     for number, (state, _) in enumerate(nodes):
         if state is None:
-            after = fate_of(len(nodes), {**shown, f"n{number}": more}, behind)
-            assert before is not Fate.LOST or after is Fate.LOST
-            assert before is not Fate.DIVERGED or after in (Fate.DIVERGED, Fate.LOST)
+            after = write_fate(len(nodes), {**shown, f"n{number}": more}, behind)
+            assert before is not WriteFate.LOST or after is WriteFate.LOST
+            assert before is not WriteFate.DIVERGED or after in (WriteFate.DIVERGED, WriteFate.LOST)
 
 
 @given(st.lists(answers, max_size=8))
@@ -106,4 +110,4 @@ def test_each_key_is_counted_under_one_fate_and_broken_ones_with_what_each_node_
     ],
 )
 def test_a_read_of_an_acknowledged_write(digest, state):
-    assert ACKNOWLEDGED.see(digest) is state
+    assert ACKNOWLEDGED.classify(digest) is state

@@ -11,10 +11,10 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.durability import node_reader, slices
 from confman_tui.checks.durability import verification as verify_module
-from confman_tui.checks.durability.rules import KeyState, demand
+from confman_tui.checks.durability.rules import KeyState, expectation_of
 from confman_tui.checks.durability.verification import verify
 from confman_tui.checks.recorder import HistoryRecorder
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core.clock import now
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Operation
@@ -43,7 +43,7 @@ def lost_at(number):
 
 
 async def verified(harm, rule=None, reread_s=0.3, **options):
-    async with Trio(rule) as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
+    async with Trio(rule) as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
         harm(trio)
         return await verify(http, book.log, trio.urls, reread_s=reread_s, **options)  # type: ignore[arg-type]
@@ -61,9 +61,9 @@ class TestOneWriteOfThirty:
     @pytest.fixture(autouse=True)
     def way(self, by_key, monkeypatch):
         if by_key:
-            monkeypatch.setattr(node_reader, "LISTING_BYTES", 10)
-            monkeypatch.setattr(slices, "SLICE_KEYS", 4)
-            monkeypatch.setattr(verify_module, "SLICE_KEYS", 4)
+            monkeypatch.setattr(node_reader, "MAX_LISTING_BYTES", 10)
+            monkeypatch.setattr(slices, "MAX_SLICE_KEYS", 4)
+            monkeypatch.setattr(verify_module, "MAX_SLICE_KEYS", 4)
 
     async def test_nothing_wrong(self):
         result = await verified(lambda trio: None)
@@ -87,7 +87,7 @@ class TestOneWriteOfThirty:
             how, nodes = harms[int(one.key.rpartition("-")[2], 16)]
             wrong = "nothing" if how == "lose" else "another value"
             assert list(one.holds.values()) == [wrong if node in nodes else "as written" for node in range(3)]
-        assert result.judged
+        assert result.conclusive
         assert not result.passed
 
     @pytest.mark.parametrize("nodes", [(0,), (1, 2)])
@@ -96,7 +96,7 @@ class TestOneWriteOfThirty:
     async def test_one_write_alone_is_found(self, nodes, how):
         result = await verified(lambda trio: getattr(trio, how)(*lost_at(7), *nodes))
         assert (result.lost, result.diverged) == ((0, 1) if len(nodes) == 1 else (1, 0))
-        assert result.judged
+        assert result.conclusive
         assert not result.passed
 
     async def test_a_difference_that_heals_during_the_reread_is_stale_and_passes(self):
@@ -142,12 +142,12 @@ def nth(number, verdict, keep):
 @pytest.mark.heavy
 @pytest.mark.parametrize("verdict", ["unknown", "reset", "hang"])
 async def test_unknown_and_present_is_recovered_and_absent_is_nothing(verdict):
-    async with Trio(nth(5, verdict, keep=True)) as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
+    async with Trio(nth(5, verdict, keep=True)) as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http, timeout_s=2.0)
         result = await verify(http, book.log, trio.urls, reread_s=0.2)
     assert (result.acknowledged, result.unknown, result.recovered, result.lost) == (29, 1, 1, 0)
     assert result.passed
-    async with Trio(nth(5, verdict, keep=False)) as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
+    async with Trio(nth(5, verdict, keep=False)) as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http, timeout_s=2.0)
         result = await verify(http, book.log, trio.urls, reread_s=0.2)
     assert (result.unknown, result.recovered, result.lost, result.stale) == (1, 0, 0, 0)
@@ -181,25 +181,25 @@ async def test_a_lying_leader_is_caught_at_every_place():
     assert len(result.lost_keys) == 10
 
 
-async def test_no_acknowledged_write_is_nothing_to_judge():
+async def test_without_acknowledged_writes_there_is_nothing_to_check():
     result = await verified(lambda trio: None, lambda *_: "unknown")
     assert (result.acknowledged, result.unknown, result.recovered) == (0, 30, 30)
-    assert not result.judged
+    assert not result.conclusive
     assert not result.passed
     assert "nothing to check" in result.note
-    async with Trio() as trio, ConfmanClient("x", nodes=trio.urls) as http:
+    async with Trio() as trio, ClusterClient("x", nodes=trio.urls) as http:
         result = await verify(http, OperationLog(), trio.urls)
     assert not result.passed
     assert "nothing to check" in result.note
 
 
 async def test_off_reads_nothing_and_a_sample_reads_its_number():
-    async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
+    async with Trio() as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
         off = await verify(http, book.log, trio.urls, mode="off")
         assert sum(node.listings + node.reads for node in trio.nodes) == 0
         assert (off.acknowledged, off.checked) == (30, 0)
-        assert (off.judged, off.missed) == (False, False)
+        assert (off.conclusive, off.inconclusive) == (False, False)
         some = await verify(http, book.log, trio.urls, mode="sample", sample=7)
         assert (some.acknowledged, some.checked) == (30, 7)
         for number in range(30):
@@ -210,8 +210,8 @@ async def test_off_reads_nothing_and_a_sample_reads_its_number():
         assert many.lost == 30
 
 
-async def test_the_cheaper_way_is_taken():
-    async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
+async def test_the_cheaper_of_listing_and_single_reads_is_used():
+    async with Trio() as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http, writes=6)
         await verify(http, book.log, trio.urls)
         assert [node.listings for node in trio.nodes] == [2, 2, 2]
@@ -226,8 +226,8 @@ async def test_the_cheaper_way_is_taken():
 async def test_a_node_that_answers_again_is_waited_for_and_one_that_does_not_is_named(
     monkeypatch,
 ):
-    monkeypatch.setattr(node_reader, "PAUSES_S", (0.05, 0.1, 0.2))
-    async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
+    monkeypatch.setattr(node_reader, "RETRY_DELAYS_S", (0.05, 0.1, 0.2))
+    async with Trio() as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
         trio.nodes[1].down = True
         asyncio.get_running_loop().call_later(0.3, setattr, trio.nodes[1], "down", False)
@@ -248,8 +248,8 @@ async def test_a_node_that_answers_again_is_waited_for_and_one_that_does_not_is_
             node.down = True
         result = await verify(http, book.log, trio.urls)
         assert (result.checked, result.lost) == (0, 0)
-        assert not result.judged
-        assert (result.missed, result.unread, result.nodes_read, result.nodes) == (True, 30, 0, 3)
+        assert not result.conclusive
+        assert (result.inconclusive, result.unread, result.nodes_read, result.nodes) == (True, 30, 0, 3)
         assert "no node was left" in result.note
 
 
@@ -271,9 +271,9 @@ class Behind:
         return self.worth
 
 
-async def test_writes_that_stand_on_one_of_three_nodes_are_not_judged_while_the_others_cannot_be_read():
+async def test_writes_read_from_only_one_of_three_nodes_are_inconclusive():
     """Both ways of not reading them: left out from the beginning, and given up."""
-    async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
+    async with Trio() as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
         for number in range(30):
             trio.lose(*lost_at(number), 1, 2)
@@ -281,34 +281,34 @@ async def test_writes_that_stand_on_one_of_three_nodes_are_not_judged_while_the_
         result = await verify(http, book.log, trio.urls[:1], without=gone, reread_s=0.1)
         assert (result.checked, result.lost, result.diverged, result.unproven) == (30, 0, 0, 30)
         assert (result.nodes_read, result.nodes) == (1, 3)
-        assert (result.judged, result.passed, result.failed, result.missed) == (False, False, False, True)
+        assert (result.conclusive, result.passed, result.failed, result.inconclusive) == (False, False, False, True)
         assert result.note.endswith("1 of 3 nodes were read, which is not a majority")
         # what one node alone shows is enough for what is wrong on it
         trio.lose(*lost_at(3), 0)
         result = await verify(http, book.log, trio.urls[:1], without=gone, reread_s=0.1)
-        assert (result.diverged, result.unproven, result.failed, result.missed) == (1, 29, True, True)
+        assert (result.diverged, result.unproven, result.failed, result.inconclusive) == (1, 29, True, True)
         # of four nodes two are no majority either
         more = [*gone, UnreadNode("http://127.0.0.1:1", "refused")]
         result = await verify(http, book.log, trio.urls[1:], without=more[1:], reread_s=0.1)
-        assert (result.nodes_read, result.nodes, result.judged) == (2, 4, False)
+        assert (result.nodes_read, result.nodes, result.conclusive) == (2, 4, False)
 
 
 async def test_writes_missing_on_a_node_that_is_behind_are_not_caught_up_and_it_is_named():
-    async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
+    async with Trio() as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
         late, port = trio.urls[2], trio.urls[2].rpartition(":")[2]
         trio.lose(*lost_at(3), 2)
         trio.lose(*lost_at(4), 1, 2)
         # Of the two others one lacks the second key, which differs there for good.
-        result = await verify(http, book.log, trio.urls, reread_s=0.1, standing=Behind(late))
+        result = await verify(http, book.log, trio.urls, reread_s=0.1, catch_up_status=Behind(late))
         assert (result.checked, result.lost, result.diverged, result.not_caught_up) == (30, 0, 1, 1)
-        assert (result.judged, result.failed) == (False, True)
+        assert (result.conclusive, result.failed) == (False, True)
         assert result.without == (UnreadNode(late, "not ready for 30 s"),)
         assert (result.nodes_read, result.nodes) == (2, 3)
         assert result.note.startswith(f"checked without :{port} (not ready for 30 s); 1 acknowledged writes differ")
         assert list(result.broken[0].holds.values()) == ["as written", "nothing", "nothing (not caught up)"]
         # Nothing is amiss on it: what it shows counts, behind or not.
-        good = await verify(http, book.log, trio.urls[:1], reread_s=0.1, standing=Behind(trio.urls[0]))
+        good = await verify(http, book.log, trio.urls[:1], reread_s=0.1, catch_up_status=Behind(trio.urls[0]))
         assert (good.checked, good.without, good.passed) == (30, (), True)
         # It is left out from the beginning.
         left_out = (UnreadNode(late, "refused for 30 s"),)
@@ -317,30 +317,30 @@ async def test_writes_missing_on_a_node_that_is_behind_are_not_caught_up_and_it_
         assert (result.diverged, result.without) == (1, left_out)
         assert (trio.nodes[2].reads, trio.nodes[2].listings) == (0, 0)
         result = await verify(http, book.log, (), without=left_out)
-        assert not result.judged
+        assert not result.conclusive
         assert (result.lost, result.without) == (0, left_out)
         assert result.note.startswith(f"not read: :{port} (refused for 30 s); no node was left")
 
 
 async def test_a_node_that_is_behind_is_waited_for_and_then_has_all_its_time_to_heal():
-    async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
+    async with Trio() as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
         late = trio.urls[2]
         trio.delay(*lost_at(3), 0.8, 2)
         standing = Behind(late, 2, worth=True)  # the first two looks: longer than what it may differ while in step
-        result = await verify(http, book.log, trio.urls, reread_s=0.7, wait_s=60.0, standing=standing)
+        result = await verify(http, book.log, trio.urls, reread_s=0.7, wait_s=60.0, catch_up_status=standing)
         assert (result.stale, result.diverged, result.not_caught_up, result.passed) == (1, 0, 0, True)
         # it never comes back: no longer than it is waited for
         trio.lose(*lost_at(3), 2)
         standing = Behind(late, worth=True)
-        result = await verify(http, book.log, trio.urls, reread_s=0.1, wait_s=0.3, standing=standing)
-        assert (result.diverged, result.not_caught_up, result.missed) == (0, 1, True)
+        result = await verify(http, book.log, trio.urls, reread_s=0.1, wait_s=0.3, catch_up_status=standing)
+        assert (result.diverged, result.not_caught_up, result.inconclusive) == (0, 1, True)
 
 
 @pytest.mark.heavy
 async def test_progress_is_reported_and_a_stop_returns_partial_results(monkeypatch):
-    monkeypatch.setattr(node_reader, "LISTING_BYTES", 10)
-    async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
+    monkeypatch.setattr(node_reader, "MAX_LISTING_BYTES", 10)
+    async with Trio() as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http, writes=300)
         for number in range(1, 300, 2):  # the second namespace's
             trio.lose(*lost_at(number), 0)  # a key that only this node was asked for must not seem lost
@@ -358,23 +358,23 @@ async def test_progress_is_reported_and_a_stop_returns_partial_results(monkeypat
         assert 150 <= result.checked < 300
         assert result.lost == 0
         assert result.note == f"stopped after {result.checked} of 300 writes"
-        assert (result.judged, result.missed, result.unread) == (False, True, 300 - result.checked)
+        assert (result.conclusive, result.inconclusive, result.unread) == (False, True, 300 - result.checked)
 
 
 async def test_writes_that_a_stop_kept_from_being_reread_are_not_lost():
-    async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
+    async with Trio() as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http)
         trio.lose(*lost_at(3), 0, 1, 2)
         stop = asyncio.Event()
         asyncio.get_running_loop().call_later(0.5, stop.set)
         result = await verify(http, book.log, trio.urls, stop=stop, reread_s=60.0)
-        assert (result.lost, result.judged, result.failed) == (0, False, False)
+        assert (result.lost, result.conclusive, result.failed) == (0, False, False)
         assert result.unread == 30 - result.checked > 0
 
 
 async def test_many_writes_are_judged_in_slices_from_a_listing_each(monkeypatch):
-    monkeypatch.setattr(slices, "SLICE_KEYS", 10)
-    async with Trio() as trio, ConfmanClient("confman_dev_abc123", nodes=trio.urls) as http:
+    monkeypatch.setattr(slices, "MAX_SLICE_KEYS", 10)
+    async with Trio() as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http, writes=50)
         trio.lose(*lost_at(3), 0, 1)
         trio.lose(*lost_at(49), 0, 1, 2)
@@ -408,11 +408,11 @@ def test_slices_hold_each_key_once_with_all_its_writes(writes, size, positions):
         return [work async for work in slices.slices_of(log, "ns", positions, 100)]
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(slices, "SLICE_KEYS", size)
+        patch.setattr(slices, "MAX_SLICE_KEYS", size)
         works = asyncio.run(pieces())
-    found = [(key, demanded) for work in works for key, demanded in work.demands.items()]
+    found = [(key, demanded) for work in works for key, demanded in work.expectations.items()]
     assert len(found) == len(dict(found)), "each key once"
-    assert dict(found) == {key: demand(by_key[key]) for key in wanted}
+    assert dict(found) == {key: expectation_of(by_key[key]) for key in wanted}
     assert all(work.entries == 100 + len(by_key) for work in works)
 
 
@@ -445,7 +445,7 @@ def test_possible_values_are_those_that_some_order_of_the_writes_leaves(writes, 
         after = [other for other in acknowledged if other is not last and other.start > last.end]
         if last.outcome is WriteOutcome.UNKNOWN or not after:
             possible.add(last.value)
-    seen = demand(writes).see(shown)
+    seen = expectation_of(writes).classify(shown)
     if shown in possible:
         assert seen in (KeyState.GOOD, KeyState.NOTHING)
     elif acknowledged:

@@ -18,7 +18,7 @@ def polled(down, patience_s=2.0):
         at = number / 10
         for node in NODES:
             since, until, kind = down.get(node, (0.0, 0.0, PollKind.REFUSED))
-            found.polled(failure(node, at, kind) if since <= at < until else answer(node, at, "follower", B, 1))
+            found.record_poll(failure(node, at, kind) if since <= at < until else answer(node, at, "follower", B, 1))
     return found
 
 
@@ -50,7 +50,7 @@ def test_a_node_that_answers_polls_and_refuses_reads_is_counted():
         outcome = WriteOutcome.REFUSED if 10 <= number < 13 else WriteOutcome.ACKNOWLEDGED
         for node in NODES:
             kept = outcome if node == A else WriteOutcome.ACKNOWLEDGED
-            found.read(register_read("k", node, node, float(number), number + 0.01, kept))
+            found.record_read(register_read("k", node, node, float(number), number + 0.01, kept))
     assert seconds(found) == pytest.approx([4.0, 0.0, 0.0], abs=0.01)
 
 

@@ -7,7 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from confman_tui.checks.reads.judgement import Promise, judge
+from confman_tui.checks.reads.judgement import ReadGuarantee, analyse_reads
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.linearizability import Interval, Search
 from confman_tui.history.operation import Operation
@@ -30,7 +30,7 @@ def read(value, start, node=B, *, client="", outcome=WriteOutcome.ACKNOWLEDGED):
 
 
 def judged(writes, reads):
-    return judge(writes, reads, least_reads=1)
+    return analyse_reads(writes, reads, min_reads=1)
 
 
 WRITES = [write(1, 1.0, 1.1), write(2, 2.0, 2.1), write(3, 3.0, 3.1)]
@@ -50,10 +50,10 @@ def test_a_read_beside_a_write_may_give_either_value(value):
 
 def test_a_stale_read_is_found_with_its_age_and_node():
     fault = Fault(FaultKind.PAUSE, A, 2.3)
-    verdict = judge(WRITES, [read(2, 2.4, C), replace(read(1, 2.4), revision=NOT_READY)], [fault], least_reads=1)
+    verdict = analyse_reads(WRITES, [read(2, 2.4, C), replace(read(1, 2.4), revision=NOT_READY)], [fault], min_reads=1)
     (stale,) = verdict.broken
     assert verdict.linearizable is False
-    assert (stale.node, stale.value, stale.newest, stale.broke, stale.fault) == (B, 1, 2, (Promise.FRESH,), fault)
+    assert (stale.node, stale.value, stale.newest, stale.broke, stale.fault) == (B, 1, 2, (ReadGuarantee.FRESH,), fault)
     # The second write took its place between 2.0 and 2.1; the read was sent at 2.4.
     assert stale.age_s == pytest.approx(0.35)
     assert stale.uncertainty_s == pytest.approx(0.05)
@@ -74,7 +74,7 @@ def test_a_value_older_by_two_writes_has_been_overwritten_by_the_first_of_them()
 def test_a_writer_that_reads_an_older_value_than_its_own_is_counted_separately():
     verdict = judged(WRITES, [read(2, 2.2, client="writer"), read(1, 2.3, C, client="writer")])
     assert verdict.read_your_writes_broken == verdict.monotonic_broken == verdict.stale == 1
-    assert verdict.broken[0].broke == (Promise.FRESH, Promise.READ_YOUR_WRITES, Promise.MONOTONIC)
+    assert verdict.broken[0].broke == (ReadGuarantee.FRESH, ReadGuarantee.READ_YOUR_WRITES, ReadGuarantee.MONOTONIC)
 
 
 def test_reads_that_go_back_in_time_beside_a_write_break_no_promise_but_monotony():
@@ -111,7 +111,7 @@ def test_a_value_that_was_never_written_is_wrong(wrong):
     verdict = judged(WRITES, [read(1, 1.5), wrong])
     assert verdict.unexplained
     assert verdict.wrong == 1
-    assert verdict.broken[0].broke == (Promise.WRITTEN,)
+    assert verdict.broken[0].broke == (ReadGuarantee.WRITTEN,)
 
 
 def test_a_refused_value_that_is_read_is_wrong():
@@ -125,25 +125,25 @@ def test_refused_reads_prove_nothing():
     assert (verdict.reads, verdict.refused, verdict.linearizable) == (1, 1, True)
 
 
-def test_too_few_reads_are_no_verdict():
-    verdict = judge(WRITES, [read(3, 3.5)])
+def test_too_few_reads_are_inconclusive():
+    verdict = analyse_reads(WRITES, [read(3, 3.5)])
     assert verdict.linearizable is None
-    assert not verdict.judged
+    assert not verdict.conclusive
     assert verdict.note == "1 of 1 registers had fewer than 20 reads: too few to check"
 
 
-def test_nothing_read_is_no_verdict():
-    verdict = judge([], [])
-    assert not verdict.judged
+def test_no_reads_are_inconclusive():
+    verdict = analyse_reads([], [])
+    assert not verdict.conclusive
     assert verdict.note == "no register was read"
 
 
 def test_a_stale_read_counts_even_where_reads_are_too_few_to_judge():
-    verdict = judge(WRITES, [read(1, 4.0)])
+    verdict = analyse_reads(WRITES, [read(1, 4.0)])
     assert (verdict.unexplained, verdict.stale) == (True, 1)
 
 
-def test_registers_are_judged_apart():
+def test_registers_are_checked_separately():
     other = [register_write("register-1", 1, 5.0, 5.1, A, OK)]
     reads = [read(3, 3.5), register_read("register-1", B, B, 6.0, 6.1, WriteOutcome.ACKNOWLEDGED, 0)]
     verdict = judged([*WRITES, *other], reads)
@@ -192,9 +192,9 @@ def test_many_writes_of_unknown_outcome_are_no_more_work():
     """In a run with many faults there are some beside each of hundreds of reads."""
     writes = [write(value, value, value + 0.1, UNKNOWN if value % 3 else OK) for value in range(1, 1000)]
     reads = [read(value - value % 3, value + 0.5) for value in range(3, 1000)]
-    assert judge(writes, reads, most_steps=2000).linearizable is True
+    assert analyse_reads(writes, reads, max_steps=2000).linearizable is True
     stale = read(3, 900.7)
-    assert judge(writes, [*reads, stale], most_steps=2000).linearizable is False
+    assert analyse_reads(writes, [*reads, stale], max_steps=2000).linearizable is False
 
 
 @pytest.mark.heavy

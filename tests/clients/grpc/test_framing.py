@@ -211,5 +211,5 @@ def test_a_long_range_is_translated_piece_by_piece(values, piece):
     translator, text = LongRange(RANGE, channel), b""
     for part in (*(frame(0, 0, 1, data[at : at + piece]) for at in range(5, len(data), piece)), END):
         channel.receive(part)
-        text += translator.more(channel)
+        text += translator.next_part(channel)
     assert json.loads(text) == body

@@ -29,7 +29,7 @@ def test_a_new_process_is_a_restart_even_if_it_counted_more():
 def test_the_peak_of_a_summary_is_its_quantile_and_not_its_sum():
     flushes = scraped(p99="24.5", leader_dispatchLog=400).since(scraped(leader_dispatchLog=72), 0, 5).flushes
     assert (flushes.mean_ms, flushes.p99_ms, flushes.peak_ms) == (10, 24.5, 24.5)
-    assert flushes.with_more(flushes).peak_ms == 24.5
+    assert flushes.merged(flushes).peak_ms == 24.5
 
 
 def test_a_disabled_quota_is_negative():

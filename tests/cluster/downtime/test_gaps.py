@@ -220,16 +220,16 @@ def seen_by(writes):
         slots,
         stream.windows,
         stream.usual.threshold_s,
-        stream.history.per_tenth(EPOCH, end + 1),
+        stream.history.counts_per_bin(EPOCH, end + 1),
         stream.history.longest_gap(EPOCH, end),
-        stream.settled_until,
+        stream.last_processed_ack,
     )
 
 
 @pytest.mark.heavy
 @settings(max_examples=60, deadline=None)
 @given(histories(), histories())
-def test_many_at_once_are_judged_as_one_by_one(first, second):
+def test_batched_acks_give_the_same_result_as_single_acks(first, second):
     dense = [Write(EPOCH + 100 + n * 0.0021, EPOCH + 100 + n * 0.0021 + n % 7 * 0.001) for n in range(400)]
     writes = [*first, *dense, *(Write(w.start + 101, w.ack + 101 if w.ack else None, w.node) for w in second)]
     looked: list[int] = []
@@ -243,7 +243,7 @@ def test_many_at_once_are_judged_as_one_by_one(first, second):
         patched.setattr(WriteStream, "_take_without_gaps", counted)
         at_once = seen_by(writes)
         assert sum(looked) > 200
-        patched.setattr("confman_tui.cluster.downtime.gaps._LEAST_AT_ONCE", 10**9)
+        patched.setattr("confman_tui.cluster.downtime.gaps._MIN_ACKS_PER_BATCH", 10**9)
         assert seen_by(writes) == at_once
 
 
@@ -278,7 +278,7 @@ def test_a_write_that_succeeds_long_after_the_window_counts_as_its_longest_wait(
     assert stream.windows[0].longest_wait_s == pytest.approx(3.2)
 
 
-def test_the_client_waits_since_the_write_was_due_but_windows_are_judged_by_what_was_sent():
+def test_waits_count_from_the_due_time_and_downtime_from_the_send_time():
     # an open loop: a write that was due early in the outage is sent at its end, as one of a backlog
     stream = WriteStream()
     attempts = [EPOCH + n * 0.05 for n in range(40)]
@@ -520,7 +520,7 @@ def test_longest_gap_and_throughput_are_kept_for_the_meter():
     assert gap.seconds == pytest.approx((0.24 + 0.175) / 2, abs=1e-6)
     small = stream.history.longest_gap(EPOCH + 11, EPOCH + 12)
     assert small is None or (small[0].seconds or 0) < 0.03
-    assert stream.history.between(EPOCH + 5, EPOCH + 7) == 100
+    assert stream.history.count_between(EPOCH + 5, EPOCH + 7) == 100
 
 
 def test_two_threads_lose_nothing():
@@ -610,11 +610,11 @@ def test_a_follower_that_forwards_writes_is_no_evidence_of_downtime():
     for tenth in range(20):
         for node in "ab":
             evidence.polled(tenth / 10, tenth / 10, node, leads=node == "a")
-    evidence.take_in()
-    assert evidence.last_denial("b", 1.0, 2.0) is None
+    evidence.process_reports()
+    assert evidence.last_unwritable_at("b", 1.0, 2.0) is None
     evidence.polled(2.0, 2.0, "a", leads=False)
-    evidence.take_in()
-    assert evidence.last_denial("b", 1.0, 2.0) == 1.9
+    evidence.process_reports()
+    assert evidence.last_unwritable_at("b", 1.0, 2.0) == 1.9
 
 
 @pytest.mark.parametrize("failed_polls", [1, 1000])

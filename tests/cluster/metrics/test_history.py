@@ -81,4 +81,4 @@ def test_sums_add_up():
     both = NodeActivity(
         1, 5, to_leader=1, to_follower=3, heartbeats=Durations(3, 12, 5, 7), deleted_bytes=9, restarts=1
     )
-    assert one.with_more(other) == other.with_more(one) == both
+    assert one.merged(other) == other.merged(one) == both

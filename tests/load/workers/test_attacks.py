@@ -18,8 +18,8 @@ from confman_tui.history import operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine
 from confman_tui.load.run_model import Cause, SecondSample
-from confman_tui.load.workers.gate import ENDLESS
-from confman_tui.load.workers.messages import Drained, Kind, Pulse, RunBroken, TroubleSeen
+from confman_tui.load.workers.gate import ENDLESS_MESSAGE_TEXT
+from confman_tui.load.workers.messages import MessageKind, Pulse, RunBroken, TroubleSeen, WorkerDrained
 from confman_tui.load.workers.plan import WorkerPlan
 from tests.support.fake_worker import (
     FakeWorker,
@@ -73,7 +73,7 @@ class Port:
             self.troubles.clear()
             yield fakes
         # the next test's must not be taken for those of this one, nor wait because of them
-        wait_until(lambda: self.engine._master is None or self.engine._master.remote_present == 0)
+        wait_until(lambda: self.engine._master is None or self.engine._master.remote_worker_count == 0)
 
 
 @pytest.fixture(scope="module")
@@ -109,7 +109,7 @@ def test_a_worker_without_the_token_is_refused_reported_once_and_disturbs_nobody
                 context, peer = connected(port.port, name, token)
                 stack.callback(context.term)
                 stack.callback(peer.close, 0)
-                for kind in ("quit", "stats", "client_ready", *Kind):
+                for kind in ("quit", "stats", "client_ready", *MessageKind):
                     peer.send(locusts(kind, {"version": "1"}))
             old = b"\x01\0" + b"\x08\0" + locusts("quit")
             unencrypted = [greeting(version, kind) for version, kind in ((1, b""), (3, b"NULL"), (3, b"CURVE"))]
@@ -247,7 +247,7 @@ def test_a_message_of_endless_parts_costs_its_sender_the_place_and_the_master_no
         assert outcome.requests == len(book.ends) == server.control()["put"] > 0
         assert outcome.failures == 0
         (said,) = [one for one in port.troubles if "was dropped" in one]
-        assert said.startswith(f"fake-0 sent an invalid message ({ENDLESS})")
+        assert said.startswith(f"fake-0 sent an invalid message ({ENDLESS_MESSAGE_TEXT})")
         assert "the run continues with" in said
 
 
@@ -258,7 +258,7 @@ def test_a_worker_whose_report_contradicts_its_requests_makes_the_figures_invali
         future = port.engine.run(replace(plan(users=2, seconds=0.5), workers=2), on_sample=lambda sample: None)
         wait_until(lambda: fake.began)
         assert fake.prepared is not None
-        fake.send(ours(Drained(fake.prepared.run, now(), 5, 5)))
+        fake.send(ours(WorkerDrained(fake.prepared.run, now(), 5, 5)))
         outcome = future.result(DEADLINE_S)
         assert "fake-0 says that it sent 5 requests and reported 5 to Locust; 0 and 0 came in" in outcome.invalid
         assert outcome.requests == server.control()["put"] > 0
@@ -273,8 +273,8 @@ def test_an_uninvited_worker_gets_no_share(port, server):
         stack.callback(late.close)
         other = FakeWorker(port.port, "other", TOKEN, hello=hello)
         stack.callback(other.close)
-        late.wait_received(Kind.WAIT)
-        other.wait_received(Kind.REFUSED)
+        late.wait_received(MessageKind.WAIT)
+        other.wait_received(MessageKind.REFUSED)
         port.engine.set_targets(server.url, (server.url,))
         outcome = port.engine.run(replace(plan(users=2, seconds=0.3), workers=2), on_sample=lambda sample: None).result(
             DEADLINE_S
@@ -335,7 +335,7 @@ def mutated(mutation, fake, url):
         else:
             message[name] = value
         return ours(message)
-    kinds = ("stats", "heartbeat", "spawning_complete", "exception", "logs", "quit", *Kind)
+    kinds = ("stats", "heartbeat", "spawning_complete", "exception", "logs", "quit", *MessageKind)
     if which == len(valid):
         return locusts(kinds[field % len(kinds)], value)
     return msgspec.msgpack.encode(value) + bytes([field])

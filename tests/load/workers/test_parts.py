@@ -18,8 +18,8 @@ from confman_tui.load.second import OperationCounts, SecondCounts
 from confman_tui.load.targets import Targets
 from confman_tui.load.totals import RunTotals
 from confman_tui.load.workers import messages
-from confman_tui.load.workers.clock_offset import ClockOffset, anchor
-from confman_tui.load.workers.merge import WAIT_S, SecondsMerger
+from confman_tui.load.workers.clock_offset import ClockOffset, clock_anchor
+from confman_tui.load.workers.merge import LATE_WORKER_WAIT_S, SecondsMerger
 from confman_tui.load.workers.messages import PrepareRun, SecondCounted, UseTargets, WriteBatch, WritesReported
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.settings.scenarios import Reads
@@ -28,7 +28,7 @@ from confman_tui.systems.interface import Access, Account
 from tests.support.load_runs import API_KEY, Book, plan, second_of
 from tests.support.operations import put
 
-texts = st.text(max_size=5).map(messages.plain)
+texts = st.text(max_size=5).map(messages.sanitize_text)
 latencies = st.lists(st.integers(0, 2**40), max_size=30)
 counts = latencies.map(lambda values: dict(Counter(values)))
 nodes = st.sampled_from(["http://a:1", "http://b:2", "http://c:3", ""])
@@ -55,9 +55,13 @@ def over_the_wire(message):
     """As Locust's messages carry it."""
     from locust.rpc.protocol import Message
 
-    packed = Message(messages.Kind.MESSAGE, messages.encode(message), "id").serialize()  # type: ignore[no-untyped-call]
+    packed = Message(messages.MessageKind.MESSAGE, messages.encode(message), "id").serialize()  # type: ignore[no-untyped-call]
     data = Message.unserialize(packed).data  # type: ignore[no-untyped-call]
-    return messages.from_worker(data) if isinstance(message, messages.FromWorker) else messages.from_master(data)
+    return (
+        messages.decode_from_worker(data)
+        if isinstance(message, messages.FromWorker)
+        else messages.decode_from_master(data)
+    )
 
 
 def altered(message, **changes):
@@ -104,10 +108,10 @@ def test_malformed_seconds_are_refused(value):
     )
     for change in changes:
         with pytest.raises(ValueError):
-            messages.from_worker(altered(message, counts=counts | change))
+            messages.decode_from_worker(altered(message, counts=counts | change))
     for wrong in ({"counts": value}, {"number": value}, {"type": value}):
         with pytest.raises(ValueError):
-            messages.from_worker(altered(message, **wrong))
+            messages.decode_from_worker(altered(message, **wrong))
 
 
 @pytest.mark.parametrize(
@@ -115,13 +119,13 @@ def test_malformed_seconds_are_refused(value):
 )
 def test_malformed_messages_of_workers_are_refused(data):
     with pytest.raises(ValueError):
-        messages.from_worker(data)
+        messages.decode_from_worker(data)
 
 
 @pytest.mark.parametrize("data", [None, "text", 5, {}])
 def test_values_other_than_bytes_are_refused(data):
     with pytest.raises(TypeError):
-        messages.from_worker(data)
+        messages.decode_from_worker(data)
 
 
 def test_a_plan_goes_over_the_wire_with_its_secrets_only_to_local_workers():
@@ -145,7 +149,7 @@ def test_targets_go_over_the_wire():
     assert over_the_wire(UseTargets(targets)) == UseTargets(targets)
     for wrong in (["http://a:1"], None, {"ready": "http://a:1"}, {"leader": 5}):
         with pytest.raises(ValueError):
-            messages.from_master(altered(UseTargets(targets), targets=wrong))
+            messages.decode_from_master(altered(UseTargets(targets), targets=wrong))
 
 
 writes = st.tuples(
@@ -201,17 +205,17 @@ def test_malformed_writes_are_refused(change):
         write[place + 1] = value
     for wrong in ({"ended": [write]}, {"ended": [write[:7]]}, {"ended": write}, {"started": "text"}, {"run": None}):
         with pytest.raises(ValueError):
-            messages.from_worker(altered(message, **wrong))
+            messages.decode_from_worker(altered(message, **wrong))
 
 
 def test_versions_are_named_so_that_they_differ():
-    ours = messages.identity()
-    assert messages.version_words({"version": "0.0.7", "protocol": 1}, ours) == "0.0.7"
+    ours = messages.version_info()
+    assert messages.format_version({"version": "0.0.7", "protocol": 1}, ours) == "0.0.7"
     older = {**ours, "protocol": messages.PROTOCOL - 1}
-    assert messages.version_words(older, ours).endswith(f" (messages of form {messages.PROTOCOL - 1})")
-    assert messages.version_words(ours, older).endswith(f" (messages of form {messages.PROTOCOL})")
-    assert messages.version_words({}, ours) == "None"
-    assert messages.version_words({"version": "1\n\x1b" + "x" * 99}, ours) == "1" + "x" * 27
+    assert messages.format_version(older, ours).endswith(f" (messages of form {messages.PROTOCOL - 1})")
+    assert messages.format_version(ours, older).endswith(f" (messages of form {messages.PROTOCOL})")
+    assert messages.format_version({}, ours) == "None"
+    assert messages.format_version({"version": "1\n\x1b" + "x" * 99}, ours) == "1" + "x" * 27
 
 
 # -- seconds
@@ -241,10 +245,10 @@ def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
         second.by_node[f"http://{name}:1"][OperationKind.PUT].failed += failed
         merger.add(name, number[name], second)
         at = max(at, end) + delay
-        whole += merger.due(at)
+        whole += merger.pop_complete(at)
     for name in "abc":
         merger.leave(name)
-    whole += [*merger.due(at), *merger.rest()]
+    whole += [*merger.pop_complete(at), *merger.pop_remaining()]
     assert merger.pending == 0
     for second in whole:
         pooled = sum((Counter(part.latencies) for part in second.by_operation().values()), Counter())
@@ -280,13 +284,13 @@ def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
     assert sum(held.requests for held in outcome.by_node) == outcome.requests
 
 
-def test_a_second_waits_for_the_late_but_not_for_long():
+def test_a_second_waits_briefly_for_a_late_worker():
     merger = SecondsMerger(0.0)
     merger.join("a")
     merger.join("b")
     merger.add("a", 1, second_of(0.0, 1.0, users=2, reads=[10], in_flight=1))
-    assert merger.due(1.0 + WAIT_S - 0.01) == []
-    (first,) = merger.due(1.0 + WAIT_S)
+    assert merger.pop_complete(1.0 + LATE_WORKER_WAIT_S - 0.01) == []
+    (first,) = merger.pop_complete(1.0 + LATE_WORKER_WAIT_S)
     assert (first.start, first.end, first.by_operation()[OperationKind.GET].latencies, first.users) == (
         0.0,
         1.0,
@@ -296,9 +300,9 @@ def test_a_second_waits_for_the_late_but_not_for_long():
     # b's first second counts for the next one; its users and its requests in flight count once
     merger.add("b", 1, second_of(0.0, 1.0, users=3, reads=[20], in_flight=3))
     merger.add("b", 2, second_of(1.0, 2.0, users=3, reads=[30], in_flight=2))
-    assert merger.due(2.1) == []
+    assert merger.pop_complete(2.1) == []
     merger.add("a", 2, second_of(1.0, 2.01, users=2, reads=[40], in_flight=1))
-    (second,) = merger.due(2.1)
+    (second,) = merger.pop_complete(2.1)
     assert (second.start, second.end) == (1.0, 2.01)
     assert (sorted(second.by_operation()[OperationKind.GET].latencies), second.users, second.in_flight) == (
         [20, 30, 40],
@@ -312,25 +316,30 @@ def test_a_worker_that_is_gone_is_not_waited_for():
     merger.join("a")
     merger.join("b")
     merger.add("a", 1, second_of(0.0, 1.0, reads=[10]))
-    assert merger.due(1.01) == []
+    assert merger.pop_complete(1.01) == []
     merger.leave("b")
-    assert [second.by_operation()[OperationKind.GET].latencies for second in merger.due(1.01)] == [Counter([10])]
+    assert [second.by_operation()[OperationKind.GET].latencies for second in merger.pop_complete(1.01)] == [
+        Counter([10])
+    ]
     merger.add("a", 2, second_of(1.0, 1.4, reads=[11]), last=True)
-    assert [second.end for second in [*merger.due(9.0), *merger.rest()]] == [1.4]
+    assert [second.end for second in [*merger.pop_complete(9.0), *merger.pop_remaining()]] == [1.4]
 
 
 def test_a_second_without_reports_is_empty():
     merger = SecondsMerger(0.0)
     merger.join("a")
-    assert [(second.start, second.end) for second in merger.due(2.0 + WAIT_S)] == [(0.0, 1.0), (1.0, 2.0)]
+    assert [(second.start, second.end) for second in merger.pop_complete(2.0 + LATE_WORKER_WAIT_S)] == [
+        (0.0, 1.0),
+        (1.0, 2.0),
+    ]
 
 
 # -- clocks
 
 
 def test_a_clock_of_the_same_machine_is_known_at_once():
-    offset = ClockOffset(anchor() + 5.0)
-    assert offset.fixed
+    offset = ClockOffset(clock_anchor() + 5.0)
+    assert offset.is_exact
     assert offset.uncertainty_s == 0
     assert abs(offset.seconds - 5.0) < 0.001
 
@@ -344,22 +353,22 @@ def test_a_clock_from_elsewhere_is_wrong_by_half_a_round_trip_at_most(real, trip
     assert offset.uncertainty_s == inf
     at = 1000.0
     for there, back in trips:
-        offset.on_answer(at, at + there + real, at + there + back)
+        offset.add_reading(at, at + there + real, at + there + back)
         at += 1.0
     best = min(there + back for there, back in trips)
     assert abs(offset.uncertainty_s - best / 2) < 1e-9
     assert abs(offset.seconds - real) <= offset.uncertainty_s + 1e-9
 
 
-def test_an_old_answer_counts_no_more():
+def test_old_clock_readings_are_dropped():
     offset = ClockOffset()
-    offset.on_answer(0.0, 5.0, 0.001)
-    offset.on_answer(100.0, 106.0, 100.2)
+    offset.add_reading(0.0, 5.0, 0.001)
+    offset.add_reading(100.0, 106.0, 100.2)
     assert abs(offset.seconds - 5.9) < 1e-9
 
 
 def test_many_writes_go_in_several_reports_and_none_ends_before_it_was_started():
-    batch, many = WriteBatch(), messages.MOST_WRITES + 5
+    batch, many = WriteBatch(), messages.MAX_WRITES_PER_REPORT + 5
     for number in range(many):
         batch.started(float(number))
         batch.ended(put("space", f"key-{number}", 1, float(number), number + 0.5, "node", WriteOutcome.ACKNOWLEDGED))

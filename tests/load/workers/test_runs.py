@@ -358,7 +358,7 @@ def test_the_key_is_on_no_command_line_and_in_no_environment(workers, state):
         assert TOKEN not in file.read_text()
 
 
-def test_only_one_thing_at_a_time(engine, server):
+def test_the_engine_refuses_concurrent_runs_and_worker_waits(engine, server):
     engine.set_targets(server.url, (server.url,))
     future = engine.run(replace(plan(seconds=None), workers=2), on_sample=lambda _: None)
     wait_until(lambda: engine.health().running)
@@ -424,11 +424,11 @@ def test_an_address_that_cannot_be_listened_on_is_reported_in_a_sentence(bare, w
 MASTER = """
 import sys
 from confman_tui.load.engine import Engine
-from confman_tui.load.locust_setup import prepare
+from confman_tui.load.locust_setup import prepare_locust
 from confman_tui.load.run_model import RunPlan
 from dataclasses import replace
 from tests.support.load_runs import plan
-prepare()
+prepare_locust()
 engine = Engine()
 engine.start()
 url = sys.argv[1]
@@ -520,7 +520,7 @@ def test_requests_that_never_end_are_cut_off_and_counted(workers, server, tmp_pa
 
 
 @pytest.mark.heavy
-def test_how_long_a_request_may_take_is_the_plans_in_workers_too(engine, server):
+def test_workers_use_the_plans_request_timeout(engine, server):
     server.control(delays_s=[2.3])
     engine.set_targets(server.url, (server.url,))
     patient = replace(plan(users=2, seconds=0.2), workers=2, request_timeout_s=60.0)

@@ -11,9 +11,9 @@ from locust.exception import RPCError
 from locust.rpc import Message
 
 from confman_tui.load.workers import gate
-from confman_tui.load.workers.envelope import MOST_FROM_WORKER
-from confman_tui.load.workers.gate import CHUNK, ENDLESS, MOST_HELD
-from confman_tui.load.workers.sockets import MOST_HELD_OF_STRANGERS, MOST_STRANGERS, MasterSocket, WorkerSocket
+from confman_tui.load.workers.envelope import MAX_WORKER_MESSAGE_BYTES
+from confman_tui.load.workers.gate import CHUNK_BYTES, ENDLESS_MESSAGE_TEXT, MAX_BUFFERED_BYTES
+from confman_tui.load.workers.sockets import MAX_UNJOINED_BYTES, MAX_UNJOINED_CONNECTIONS, MasterSocket, WorkerSocket
 from tests.support.hubs import on_a_hub
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -178,7 +178,7 @@ def test_a_message_counts_for_the_connection_that_it_came_from_and_has_one_part_
             master.wait(lambda: bool(master.bad))
             assert master.bad == ["it has more than one part"]
             # too large a one costs the connection, and the next one arrives on another
-            raw.send(bytes(MOST_FROM_WORKER + 1))
+            raw.send(bytes(MAX_WORKER_MESSAGE_BYTES + 1))
             master.wait(lambda: bool(arrived_again(worker, master)))
             assert len(master.bad) == 1
         finally:
@@ -225,7 +225,7 @@ def send_large(worker, part, parts):
     worker.socket.send(b"")
 
 
-LARGEST = MOST_FROM_WORKER - 33
+LARGEST = MAX_WORKER_MESSAGE_BYTES - 33
 """Bytes of a message; CURVE adds the rest."""
 
 
@@ -240,7 +240,7 @@ def test_a_connection_is_charged_for_the_bytes_that_arrived():
             for size in sizes:
                 worker.socket.send(bytes(size))
             master.wait(lambda: len(master.bad) == len(sizes))
-            assert master.socket.held == 0
+            assert master.socket.buffered_bytes == 0
         finally:
             close(worker)
             master.close()
@@ -261,17 +261,17 @@ def test_messages_of_the_largest_size_all_arrive_however_late_they_are_read(monk
                     worker.socket.send(bytes(LARGEST))
                 beat(worker)
             # as much as there may be waits now, and longer than an endless message may
-            master.wait(lambda: master.socket.held == 2 * MOST_HELD)
+            master.wait(lambda: master.socket.buffered_bytes == 2 * MAX_BUFFERED_BYTES)
             with monkeypatch.context() as patch:
-                patch.setattr(gate, "LOOKS_S", 0.015)
+                patch.setattr(gate, "STUCK_TIMEOUT_S", 0.015)
                 for _turn in range(100):
                     gevent.sleep(0.002)
-            assert master.socket.held == 2 * MOST_HELD
+            assert master.socket.buffered_bytes == 2 * MAX_BUFFERED_BYTES
             master.go_on()
             master.wait(lambda: len(master.messages) == 2)
             assert len(master.bad) == 2 * count
-            assert ENDLESS not in master.bad
-            assert master.socket.held == 0
+            assert ENDLESS_MESSAGE_TEXT not in master.bad
+            assert master.socket.buffered_bytes == 0
         finally:
             for worker in workers:
                 close(worker)
@@ -293,16 +293,16 @@ def test_a_message_of_endless_parts_only_costs_its_sender_the_connection(part):
             beat(bad)
             beat(worker)
             master.wait(lambda: len(master.messages) == 2)
-            send_large(bad, bytes(part), 2 * MOST_HELD // (part + 35))
+            send_large(bad, bytes(part), 2 * MAX_BUFFERED_BYTES // (part + 35))
             while not master.bad:
                 beat(worker)
                 gevent.sleep(0.01)
-                highest = max(highest, master.socket.held)
-            assert master.bad == [ENDLESS]
-            assert highest <= MOST_HELD + CHUNK
+                highest = max(highest, master.socket.buffered_bytes)
+            assert master.bad == [ENDLESS_MESSAGE_TEXT]
+            assert highest <= MAX_BUFFERED_BYTES + CHUNK_BYTES
             sent = len(master.messages)
             beat(worker)
-            master.wait(lambda: len(master.messages) > sent and not master.socket.held)
+            master.wait(lambda: len(master.messages) > sent and not master.socket.buffered_bytes)
             assert {who for who, _kind in master.messages[2:]} == {"worker"}
         finally:
             close(bad)
@@ -323,8 +323,8 @@ def test_many_connections_with_the_token_share_one_limit_before_they_join():
                 send_large(each, bytes(100_000), 40)
             while not master.bad:
                 gevent.sleep(0.005)
-                highest = max(highest, master.socket.held)
-            assert highest <= MOST_HELD_OF_STRANGERS + len(many) * CHUNK
+                highest = max(highest, master.socket.buffered_bytes)
+            assert highest <= MAX_UNJOINED_BYTES + len(many) * CHUNK_BYTES
         finally:
             for each in many:
                 close(each)
@@ -339,7 +339,7 @@ def test_connections_without_the_token_are_bounded_and_workers_still_join():
         with ExitStack() as stack:
             stack.callback(master.close)
             raw: list[socket.socket] = []
-            for _stranger in range(MOST_STRANGERS + 40):
+            for _stranger in range(MAX_UNJOINED_CONNECTIONS + 40):
                 raw.append(stack.enter_context(socket.create_connection(("127.0.0.1", master.socket.port))))
                 gevent.sleep(0)
             master.wait(lambda: master.refused >= 40)
@@ -364,7 +364,7 @@ def test_the_last_message_arrives_even_if_either_side_ends_at_once():
             worker.close(linger=int(DEADLINE_S * 1000))
             gevent.get_hub().threadpool.apply(context.term)
             master.wait(lambda: len(master.messages) == 100)
-            master.wait(lambda: not master.socket.held)
+            master.wait(lambda: not master.socket.buffered_bytes)
             assert master.refused == 0
             other = WorkerSocket("127.0.0.1", master.socket.port, "other", TOKEN, lambda: None)
             beat(other)

@@ -10,7 +10,7 @@ from confman_tui.clients.tls import TlsOptions
 from confman_tui.core.errors import EXIT_NO_CLUSTER, UsageError
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError, WorkerPlan
-from confman_tui.load.workers.trust import untrusted
+from confman_tui.load.workers.trust import first_certificate_error
 from confman_tui.settings.worker_token import VARIABLE
 from tests.support.hubs import on_a_hub
 from tests.support.load_runs import plan, replace, wait_until
@@ -51,7 +51,7 @@ def shown(context):
 
 def asked(nodes, options):
     said: list[str] = []
-    on_a_hub(lambda: said.append(untrusted(nodes, options)))
+    on_a_hub(lambda: said.append(first_certificate_error(nodes, options)))
     return said[0]
 
 

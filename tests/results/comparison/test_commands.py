@@ -92,7 +92,7 @@ def test_not_comparable_and_anyway(tmp_path, capsys):
         assert "users: 10 against 50" in capsys.readouterr().out
 
 
-def test_a_label_of_several_scenarios_compares_each_with_its_like(tmp_path, capsys):
+def test_a_label_with_several_scenarios_is_compared_scenario_by_scenario(tmp_path, capsys):
     read = {"scenario": "read-10u", "of_scenario": "read-10u"}
     for label, tail in (("old", 1.0), ("new", 1.5)):
         kept(tmp_path, f"{label}-write", range(5) if label == "old" else range(10, 15), label, tail=tail)
@@ -106,7 +106,7 @@ def test_a_label_of_several_scenarios_compares_each_with_its_like(tmp_path, caps
     assert "mixed-10u" in err
 
 
-def test_repeats_and_steps_stand_for_all_of_them(tmp_path, capsys):
+def test_a_run_id_includes_its_repeats_and_steps(tmp_path, capsys):
     for name, seed in (("old", 0), ("new", 20)):
         for number in range(1, 5):
             group = {"group": f"{name}-1", "repeat": number, "repeats": 4, "started": START + seed + number}

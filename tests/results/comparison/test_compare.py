@@ -11,11 +11,11 @@ from confman_tui.core.errors import UsageError
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.histogram import LatencyCounts, encode
 from confman_tui.results.comparison.compare import compare_runs
-from confman_tui.results.comparison.model import NotComparableError, Verdict
+from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError
 from confman_tui.results.comparison.table import comparison_text
 from confman_tui.results.comparison.words import summary
-from confman_tui.results.statistics.repeats import combined
-from confman_tui.results.store.manifest import Cluster, Watch
+from confman_tui.results.statistics.repeats import merge_repeats
+from confman_tui.results.store.manifest import ClusterInfo, MonitoringInfo
 from confman_tui.results.store.run_store import StoredRun
 from tests.support.compared_runs import MACHINE, figures_of, keep, keep_drill, rounds_of
 from tests.support.result_samples import NODES, START, election, outcome
@@ -74,7 +74,7 @@ def test_repeats_of_one_run_are_as_many_values(tmp_path):
             one = figures_of(seed, **how)
             moved = replace(one.outcome, started=START + 100 * number, ended=START + 100 * number + 15)
             one = replace(one, outcome=moved)
-            whole = one if whole is None else combined(whole, one)
+            whole = one if whole is None else merge_repeats(whole, one)
         return whole
 
     found = compare_runs(
@@ -95,7 +95,7 @@ def test_repeats_of_one_run_are_as_many_values(tmp_path):
         ({"payload_bytes": 10_240}, "payload: 1,024 bytes against 10,240 bytes"),
         ({"reads": "leader"}, "--reads: all against leader"),
         ({"of_scenario": "read-10u"}, "scenario: write-10u against read-10u"),
-        ({"watch": Watch(poll_s=0.25, alert_s=0.05, probe_s=0.1)}, "probe as needed against polls"),
+        ({"watch": MonitoringInfo(poll_s=0.25, alert_s=0.05, probe_s=0.1)}, "probe as needed against polls"),
         ({"machine": msgspec.structs.replace(MACHINE, cores=8)}, "machine's cores: 4 against 8"),
         ({"machine": msgspec.structs.replace(MACHINE, model="Another")}, "machine's processor: A processor against"),
         ({"machine": msgspec.structs.replace(MACHINE, kernel="Linux 6.13")}, "machine's kernel"),
@@ -104,7 +104,7 @@ def test_repeats_of_one_run_are_as_many_values(tmp_path):
     ids=lambda value: value if isinstance(value, str) else "",
 )
 def test_runs_that_are_not_comparable(tmp_path, changes, said):
-    here = {"reads": "all", "cluster": Cluster(nodes=NODES, demo=True, server_version="1")}
+    here = {"reads": "all", "cluster": ClusterInfo(nodes=NODES, demo=True, server_version="1")}
     old = keep(tmp_path, "old", figures_of(1), **here)
     new = keep(tmp_path, "new", figures_of(2), **{**here, **changes})
     with pytest.raises(NotComparableError, match="not comparable") as refused:
@@ -126,7 +126,7 @@ def test_runs_that_are_not_comparable(tmp_path, changes, said):
     ],
 )
 def test_a_difference_in_the_cluster_is_named_and_compared(tmp_path, changes, said):
-    before = Cluster(nodes=NODES, demo=True, fsync=False, server_version="1", election_timeout_ms=(1000, 3000))
+    before = ClusterInfo(nodes=NODES, demo=True, fsync=False, server_version="1", election_timeout_ms=(1000, 3000))
     old = keep(tmp_path, "old", cluster=before)
     new = keep(tmp_path, "new", cluster=msgspec.structs.replace(before, **changes))
     found = compare_runs([old], [new])
@@ -135,7 +135,7 @@ def test_a_difference_in_the_cluster_is_named_and_compared(tmp_path, changes, sa
 
 
 def test_one_side_may_not_mix_clusters(tmp_path):
-    synced = keep(tmp_path, "synced", cluster=Cluster(nodes=NODES, demo=True, fsync=True))
+    synced = keep(tmp_path, "synced", cluster=ClusterInfo(nodes=NODES, demo=True, fsync=True))
     with pytest.raises(NotComparableError, match="fsync: off against "):
         compare_runs([keep(tmp_path, "old")], [keep(tmp_path, "new"), synced])
 
@@ -173,7 +173,7 @@ def test_unknown_properties_count_as_equal_and_lesser_differences_are_notes(tmp_
     assert any("15.0 against 30.0 s" in note for note in notes)
 
 
-def test_reasons_against_the_figures_are_stated(tmp_path):
+def test_unreliable_results_get_a_note(tmp_path):
     lost = Verification(acknowledged=10, checked=10, lost=2, nodes=3, nodes_read=3)
     old = runs(tmp_path, "old", range(5))
     cut = figures_of(20, verification=lost)
@@ -266,7 +266,7 @@ def test_runs_that_can_not_be_compared(tmp_path):
         compare_runs([run], [keep(tmp_path, "other")])
 
 
-def test_a_verdict_for_each_of_the_figures(tmp_path):
+def test_each_metric_has_a_verdict(tmp_path):
     found = compare_runs(runs(tmp_path, "old", range(5)), runs(tmp_path, "new", range(10, 15)))
-    assert found.of(Verdict.NO_DIFFERENCE) == found.metrics
+    assert found.with_verdict(ComparisonVerdict.NO_DIFFERENCE) == found.metrics
     assert all(one.old is not None and one.new is not None and one.p is not None for one in found.metrics)

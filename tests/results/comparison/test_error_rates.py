@@ -9,15 +9,22 @@ import random
 
 import pytest
 
-from confman_tui.results.comparison.judging import judged
-from confman_tui.results.comparison.metrics import ELECTIONS, FAILED, OF_ALL, OF_READS, OF_WRITES, THROUGHPUT
-from confman_tui.results.comparison.model import Verdict
+from confman_tui.results.comparison.judging import compare_metrics
+from confman_tui.results.comparison.metrics import (
+    ELECTIONS,
+    FAILED,
+    OVERALL_LATENCIES,
+    READ_LATENCIES,
+    THROUGHPUT,
+    WRITE_LATENCIES,
+)
+from confman_tui.results.comparison.model import ComparisonVerdict
 
 PAIRS = 200
 RUNS = 5
 CV = 0.03
-ONE_KIND = (THROUGHPUT, *OF_ALL, FAILED, *ELECTIONS)
-MIXED = (THROUGHPUT, *OF_READS, *OF_WRITES, FAILED, *ELECTIONS)
+ONE_KIND = (THROUGHPUT, *OVERALL_LATENCIES, FAILED, *ELECTIONS)
+MIXED = (THROUGHPUT, *READ_LATENCIES, *WRITE_LATENCIES, FAILED, *ELECTIONS)
 
 
 def independent(chance, metrics):
@@ -51,7 +58,7 @@ def pair(chance, draw, metrics, worse="", by=1.0):
     for row in new:
         if worse:
             row[worse] = (row[worse] or 0.0) * by
-    return judged(metrics, old, new)
+    return compare_metrics(metrics, old, new)
 
 
 def most_of(pairs, rate):
@@ -76,7 +83,8 @@ def most_of(pairs, rate):
 def test_of_200_equal_pairs_no_more_than_5_per_cent_are_called_different(draw, metrics):
     chance = random.Random(16)
     called = sum(
-        any(one.verdict in (Verdict.BETTER, Verdict.WORSE) for one in pair(chance, draw, metrics)) for _ in range(PAIRS)
+        any(one.verdict in (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE) for one in pair(chance, draw, metrics))
+        for _ in range(PAIRS)
     )
     assert called <= most_of(PAIRS, 0.05)
 
@@ -92,8 +100,11 @@ def test_of_200_pairs_with_a_p99_10_per_cent_higher_90_per_cent_are_found(metric
     found = others = 0
     for _ in range(PAIRS):
         compared = pair(chance, independent, metrics, name, 1.10)
-        found += any(one.metric.name == name and one.verdict is Verdict.WORSE for one in compared)
-        others += any(one.metric.name != name and one.verdict in (Verdict.BETTER, Verdict.WORSE) for one in compared)
+        found += any(one.metric.name == name and one.verdict is ComparisonVerdict.WORSE for one in compared)
+        others += any(
+            one.metric.name != name and one.verdict in (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE)
+            for one in compared
+        )
     assert found >= 0.9 * PAIRS
     # and what did not change is not dragged along
     assert others <= most_of(PAIRS, 0.05)
@@ -101,35 +112,35 @@ def test_of_200_pairs_with_a_p99_10_per_cent_higher_90_per_cent_are_found(metric
 
 def test_a_constant_median_and_a_growing_tail_are_distinguished():
     compared = {one.metric.name: one for one in pair(random.Random(3), independent, ONE_KIND, "p99_us", 1.2)}
-    assert compared["p99_us"].verdict is Verdict.WORSE
-    assert compared["p50_us"].verdict is Verdict.NO_DIFFERENCE
+    assert compared["p99_us"].verdict is ComparisonVerdict.WORSE
+    assert compared["p50_us"].verdict is ComparisonVerdict.NO_DIFFERENCE
 
 
 def test_three_runs_a_side_only_suffice_for_means():
     chance = random.Random(4)
     old = [independent(chance, ONE_KIND) for _ in range(3)]
     new = [{name: (value or 0.0) * 0.7 for name, value in independent(chance, ONE_KIND).items()} for _ in range(3)]
-    compared = {one.metric.name: one for one in judged(ONE_KIND, old, new)}
-    assert compared["rps"].verdict is Verdict.WORSE
-    assert {one.verdict for name, one in compared.items() if name != "rps"} == {Verdict.TOO_FEW}
+    compared = {one.metric.name: one for one in compare_metrics(ONE_KIND, old, new)}
+    assert compared["rps"].verdict is ComparisonVerdict.WORSE
+    assert {one.verdict for name, one in compared.items() if name != "rps"} == {ComparisonVerdict.TOO_FEW}
     called = 0
     for _ in range(PAIRS):
         rows = [independent(chance, ONE_KIND) for _ in range(6)]
-        called += judged(ONE_KIND, rows[:3], rows[3:])[0].verdict is not Verdict.NO_DIFFERENCE
+        called += compare_metrics(ONE_KIND, rows[:3], rows[3:])[0].verdict is not ComparisonVerdict.NO_DIFFERENCE
     assert called <= most_of(PAIRS, 0.05)
 
 
 def test_one_run_a_side_says_nothing():
     chance = random.Random(5)
-    compared = judged(ONE_KIND, [independent(chance, ONE_KIND)], [independent(chance, ONE_KIND)])
-    assert {one.verdict for one in compared} == {Verdict.TOO_FEW}
+    compared = compare_metrics(ONE_KIND, [independent(chance, ONE_KIND)], [independent(chance, ONE_KIND)])
+    assert {one.verdict for one in compared} == {ComparisonVerdict.TOO_FEW}
     assert all(one.change is not None for one in compared)
 
 
 def test_no_interval_says_that_a_figure_falls_below_zero():
     old = [{"p99_us": value} for value in (10.0, 40.0, 12.0, 90.0)]
     new = [{"p99_us": value} for value in (9.0, 11.0, 70.0, 8.0)]
-    (found,) = judged((OF_ALL[3],), old, new)
+    (found,) = compare_metrics((OVERALL_LATENCIES[3],), old, new)
     assert found.shift_low is not None
     assert found.old is not None
     assert found.shift_low < -found.old
@@ -139,7 +150,10 @@ def test_no_interval_says_that_a_figure_falls_below_zero():
 def test_nearly_equal_is_not_marked_however_certain():
     old = [{"rps": 200.0 + i * 0.001, "p99_us": 100.0 + i * 0.01} for i in range(5)]
     new = [{"rps": 199.0 + i * 0.001, "p99_us": 104.0 + i * 0.01} for i in range(5)]
-    metrics = (THROUGHPUT, OF_ALL[3])
-    assert {one.verdict for one in judged(metrics, old, new)} == {Verdict.NO_DIFFERENCE}
+    metrics = (THROUGHPUT, OVERALL_LATENCIES[3])
+    assert {one.verdict for one in compare_metrics(metrics, old, new)} == {ComparisonVerdict.NO_DIFFERENCE}
     larger = [{"rps": 190.0 + i * 0.001, "p99_us": 94.0 + i * 0.01} for i in range(5)]
-    assert [one.verdict for one in judged(metrics, old, larger)] == [Verdict.WORSE, Verdict.BETTER]
+    assert [one.verdict for one in compare_metrics(metrics, old, larger)] == [
+        ComparisonVerdict.WORSE,
+        ComparisonVerdict.BETTER,
+    ]

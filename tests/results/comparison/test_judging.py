@@ -2,12 +2,14 @@
 
 import pytest
 
-from confman_tui.results.comparison.judging import judged
+from confman_tui.results.comparison.judging import compare_metrics
 from confman_tui.results.comparison.metrics import STALL
-from confman_tui.results.comparison.model import Verdict
+from confman_tui.results.comparison.model import ComparisonVerdict
 
 
-@pytest.mark.parametrize(("new_s", "verdict"), [(0.02, Verdict.NO_DIFFERENCE), (7.0, Verdict.WORSE)])
+@pytest.mark.parametrize(
+    ("new_s", "verdict"), [(0.02, ComparisonVerdict.NO_DIFFERENCE), (7.0, ComparisonVerdict.WORSE)]
+)
 def test_a_stall_of_milliseconds_is_no_regression(new_s, verdict):
     old, new = ([{STALL.name: seconds + n / 1e4} for n in range(6)] for seconds in (0.01, new_s))
-    assert [one.verdict for one in judged([STALL], old, new)] == [verdict]
+    assert [one.verdict for one in compare_metrics([STALL], old, new)] == [verdict]

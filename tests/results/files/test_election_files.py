@@ -3,7 +3,7 @@
 import csv
 
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
-from confman_tui.results.files.election_files import election_document, write_elections, write_lost, write_verdict
+from confman_tui.results.files.election_files import election_document, write_elections, write_lost, write_verification
 from tests.support import result_samples
 
 
@@ -38,11 +38,11 @@ def test_the_verdict_is_a_row_with_the_nodes_that_were_read(tmp_path):
     few = Verification(
         acknowledged=393, checked=393, nodes_read=1, nodes=3, unproven=393, note="1 of 3 nodes were read"
     )
-    path = write_verdict(tmp_path, "small", "write-1u", few)
+    path = write_verification(tmp_path, "small", "write-1u", few)
     assert path is not None
     with path.open(newline="") as stream:
         (row,) = csv.DictReader(stream)
     wanted = {"judged": "False", "passed": "False", "nodes_read": "1", "nodes": "3", "unproven": "393", "lost": "0"}
     assert {name: row[name] for name in wanted} == wanted
-    assert write_verdict(tmp_path, "small", "write-1u", None) is None
+    assert write_verification(tmp_path, "small", "write-1u", None) is None
     assert not path.exists()

@@ -164,7 +164,7 @@ def test_a_kill_while_writing_keeps_the_earlier_file_and_the_next_start_sweeps(t
     assert [entry.name for entry in tmp_path.iterdir()] == [path.name]
 
 
-def test_the_sweep_leaves_what_lives_and_what_is_not_ours(tmp_path):
+def test_cleanup_spares_live_processes_and_foreign_files(tmp_path):
     mine, dead = os.getpid(), _dead_pid()
     for name in (f".a.json.{mine}.part", ".a.json.x.part", ".part", "a.part", f".a.json.{dead}.part"):
         (tmp_path / name).write_text("")
@@ -227,7 +227,7 @@ def test_every_file_of_a_scenario_without_the_key(tmp_path):
     }
     settings = result_samples.settings_for(tmp_path, allow_faults="true", restart_cmd=f"run {secret} {{port}}")
     timeline = TimelineWriter(path_of(tmp_path, "small", "write-10u", "timeline.csv"), result_samples.NODES)
-    timeline.row(result_samples.sample(), result_samples.view())
+    timeline.append_row(result_samples.sample(), result_samples.view())
     timeline.close()
     saved = save_result(result_samples.result(**hostile), settings, result_samples.CLUSTER)
     assert len([file for file in saved.files if Path(file).parent == tmp_path]) == 3

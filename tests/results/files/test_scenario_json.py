@@ -9,8 +9,8 @@ from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.watch_mode import WatchPace, WatchUse
 from confman_tui.core.errors import ExitReason
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
-from confman_tui.load.generator_use import GAUGES, GeneratorUse, Used
-from confman_tui.load.run_model import Uncorrected
+from confman_tui.load.generator_use import GAUGES, GeneratorUse, MeanAndMax
+from confman_tui.load.run_model import UncorrectedLatencies
 from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.files.scenario_json import result_from, scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
@@ -102,7 +102,7 @@ _KEYS = {
 def _with_everything():
     """A result in which every part of the model is there, and every figure survives rounding."""
     outcome = result_samples.outcome(
-        uncorrected=Uncorrected(1_010, 1_500, 2_140, 5_160, 13_000, 23_000, 27_800, "SElTVB=="),
+        uncorrected=UncorrectedLatencies(1_010, 1_500, 2_140, 5_160, 13_000, 23_000, 27_800, "SElTVB=="),
         opening=result_samples.opening(),
         not_started=45,
         schedule_lag_s=1.25,
@@ -133,7 +133,9 @@ def _with_everything():
         rate_changes=(RateChange(-1.5, 220.5),),
         warmup_s=1.5,
         comparison=Comparison(result_samples.START, 2, 1, 900, changes),
-        generator=GeneratorUse(dict.fromkeys(GAUGES, Used(0.5, 0.75)), {"worker-1": Used(0.1, 0.2)}, {"n": Used(1, 2)}),
+        generator=GeneratorUse(
+            dict.fromkeys(GAUGES, MeanAndMax(0.5, 0.75)), {"worker-1": MeanAndMax(0.1, 0.2)}, {"n": MeanAndMax(1, 2)}
+        ),
         watch=WatchUse(WatchPace(0.25, 0.05, 0.0125), 40, 3, 1.5, 12),
         node_metrics=(NodeMetrics(result_samples.NODES[0], result_samples.node_activity()),),
         generator_bound=GeneratorBound(12, "a reason", "an advice", result_samples.START + 3),
@@ -189,7 +191,7 @@ def test_a_verdict_of_an_early_version_is_read_with_its_keys():
     verification = result_from(document).verification
     assert verification is not None
     assert verification.broken == (BrokenKey("n/a", Breach.LOST),)
-    assert (verification.judged, verification.failed, verification.nodes) == (True, True, 0)
+    assert (verification.conclusive, verification.failed, verification.nodes) == (True, True, 0)
 
 
 def test_elections_of_a_version_that_judged_no_causes_are_read_and_counted_by_none():

@@ -113,7 +113,7 @@ def test_each_damage_has_its_sentence(tmp_path, path, value, why):
 
 
 @pytest.mark.parametrize("name", ["lost", "phantom", "acknowledged", "checked"])
-def test_a_verdict_without_a_count_is_none(tmp_path, name):
+def test_a_verification_without_a_count_is_refused(tmp_path, name):
     """A missing count must not pass for "none lost"."""
     saved = save_result(result_samples.result(), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     file = Path(saved.files[-1])

@@ -12,7 +12,7 @@ import pytest
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.load.run_model import Cause
-from confman_tui.results.files.timeline_csv import TimelineWriter, election_mark, fault_mark, rate_mark, window_mark
+from confman_tui.results.files.timeline_csv import TimelineWriter, downtime_mark, election_mark, fault_mark, rate_mark
 from confman_tui.results.formatting import from_iso
 from tests.support import result_samples
 
@@ -37,8 +37,8 @@ def test_a_row_has_the_seconds_figures(tmp_path):
     fault = result_samples.election().fault
     assert fault is not None
     marks = [fault_mark(fault), election_mark(result_samples.election())]
-    writer.row(result_samples.sample(0), result_samples.view(), marks, without_writes=True)
-    writer.row(result_samples.sample(1, p50_us=None, p95_us=None, p99_us=None, max_us=None, failed={}))
+    writer.append_row(result_samples.sample(0), result_samples.view(), marks, without_writes=True)
+    writer.append_row(result_samples.sample(1, p50_us=None, p95_us=None, p99_us=None, max_us=None, failed={}))
     assert writer.close() == path
     first, second = _rows(path)
     assert from_iso(first["time"]) == result_samples.START
@@ -62,7 +62,7 @@ def test_a_row_has_the_seconds_figures(tmp_path):
 def test_a_row_of_an_open_loop(tmp_path):
     writer = TimelineWriter(tmp_path / "a_timeline.csv", result_samples.NODES)
     figures = {"uncorrected_p50_us": 900, "uncorrected_p99_us": 4_000, "uncorrected_max_us": 9_000}
-    writer.row(
+    writer.append_row(
         result_samples.sample(0, rate=550.0, not_started=17, schedule_lag_s=0.25, **figures), marks=[rate_mark(550.0)]
     )
     path = writer.close()
@@ -76,7 +76,7 @@ def test_a_row_has_what_nodes_reported_since_the_one_before(tmp_path):
     writer = TimelineWriter(tmp_path / "a_timeline.csv", result_samples.NODES)
     quiet = result_samples.node_activity(heartbeats=Durations(), flushes=Durations(), to_candidate=2)
     metrics = dict(zip(result_samples.NODES, (result_samples.node_activity(), quiet), strict=False))
-    writer.row(result_samples.sample(), metrics=metrics)
+    writer.append_row(result_samples.sample(), metrics=metrics)
     path = writer.close()
     assert path is not None
     [row] = _rows(path)
@@ -91,17 +91,17 @@ def test_a_row_has_what_nodes_reported_since_the_one_before(tmp_path):
 
 
 def test_marks_of_windows():
-    assert window_mark(WriteWindow(10.0, 11.62, 0.1)) == "1.62 s without writes (± 0.10 s)"
+    assert downtime_mark(WriteWindow(10.0, 11.62, 0.1)) == "1.62 s without writes (± 0.10 s)"
     polled = WriteWindow(10.0, 12.0, 0.1, likely_s=1.9, from_poll=True)
-    assert window_mark(polled) == "1.90 s without writes (± 0.10 s, from the last good poll)"
-    assert window_mark(WriteWindow(10.0, None, 0.1)) == "still without writes (± 0.10 s)"
+    assert downtime_mark(polled) == "1.90 s without writes (± 0.10 s, from the last good poll)"
+    assert downtime_mark(WriteWindow(10.0, None, 0.1)) == "still without writes (± 0.10 s)"
 
 
 def test_the_earlier_file_stays_until_the_new_one_is_complete(tmp_path):
     path = tmp_path / "a_timeline.csv"
     path.write_text("earlier")
     writer = TimelineWriter(path, result_samples.NODES)
-    writer.row(result_samples.sample())
+    writer.append_row(result_samples.sample())
     assert path.read_text() == "earlier"
     assert len(_rows(tmp_path / "a_timeline.csv.part")) == 1, "flushed at once"
     writer.close()
@@ -145,7 +145,7 @@ def test_a_full_disk_ends_the_timeline_but_not_the_run(tmp_path):
     (tmp_path / "a_timeline.csv.part").symlink_to("/dev/full")
     writer = TimelineWriter(path, result_samples.NODES)
     for second in range(3):
-        writer.row(result_samples.sample(second))
+        writer.append_row(result_samples.sample(second))
     assert writer.trouble == f"{path} can't be written: the disk is full"
     assert writer.close() is None
     assert path.read_text() == "earlier"
@@ -153,14 +153,14 @@ def test_a_full_disk_ends_the_timeline_but_not_the_run(tmp_path):
 
 def test_a_missing_folder_ends_the_timeline_but_not_the_run(tmp_path):
     writer = TimelineWriter(tmp_path / "gone" / "a_timeline.csv", result_samples.NODES)
-    writer.row(result_samples.sample())
+    writer.append_row(result_samples.sample())
     assert "no such file or directory" in writer.trouble
     assert writer.close() is None
 
 
 def test_a_node_that_is_not_configured_adds_no_column(tmp_path):
     writer = TimelineWriter(tmp_path / "a.csv", result_samples.NODES[:1])
-    writer.row(replace(result_samples.sample(), per_node={"http://elsewhere:1": 3}), result_samples.view())
+    writer.append_row(replace(result_samples.sample(), per_node={"http://elsewhere:1": 3}), result_samples.view())
     path = writer.close()
     assert path is not None
     (row,) = _rows(path)

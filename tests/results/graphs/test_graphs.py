@@ -11,7 +11,7 @@ from confman_tui.results.graphs.model import Axis
 from confman_tui.results.graphs.of_latency import PERCENTILES, histogram_graph, percentile_graph
 from confman_tui.results.graphs.of_series import series_graphs, value_label
 from confman_tui.results.latencies import Latencies
-from confman_tui.results.model import Series, SeriesKind, SeriesPoint
+from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from tests.support import result_samples
 
 
@@ -29,10 +29,10 @@ def test_a_series_of_users_has_its_knee_in_both_graphs():
 
 def test_sizes_are_on_a_logarithmic_axis_and_entries_have_a_slope():
     points = tuple(SeriesPoint(size, (result_samples.run(300),)) for size in (10, 1024, 102_400))
-    sizes = Series(SeriesKind.PAYLOAD, ("read-10u",), "small", 5.0, (10, 1024, 102_400), points)
+    sizes = RunSeries(SeriesKind.PAYLOAD, ("read-10u",), "small", 5.0, (10, 1024, 102_400), points)
     axis = series_graphs(sizes)[0].x
     assert [text for _, text in axis.ticks(3)] == ["10B", "1KB", "100KB"]
-    assert axis.share(1024) == pytest.approx(0.5, abs=0.01)
+    assert axis.position(1024) == pytest.approx(0.5, abs=0.01)
     read, write = series_graphs(result_samples.sweep())
     assert (read.title, write.title) == ("read-1u: latency", "write-1u: latency")
     assert read.legend[-1] == ("fit", "+0.600 ± 0.000 ms per 1,000 keys")
@@ -41,7 +41,7 @@ def test_sizes_are_on_a_logarithmic_axis_and_entries_have_a_slope():
 
 def test_repeated_steps_show_how_certain_they_are():
     points = tuple(SeriesPoint(users, (result_samples.repeated([100, 110, 90]),)) for users in (1, 2))
-    graph = series_graphs(Series(SeriesKind.USERS, ("read-10u",), "small", 5.0, (1, 2), points))[0]
+    graph = series_graphs(RunSeries(SeriesKind.USERS, ("read-10u",), "small", 5.0, (1, 2), points))[0]
     [ranges] = [line.points for line in graph.lines if line.kind == "ranges"]
     assert [one[1] < 100 < other[1] for one, other in zip(ranges[::2], ranges[1::2], strict=True) if one and other]
     assert graph.y.high < 200, "wide intervals are cut off"
@@ -76,10 +76,10 @@ def test_without_a_request_there_is_no_graph():
 
 @given(st.floats(1e-3, 1e9), st.integers(1, 12))
 def test_ticks_are_round_and_within_their_axis(highest, most):
-    for axis in (Axis.up_to(highest, most), Axis.around([highest / 7, highest])):
+    for axis in (Axis.up_to(highest, most), Axis.log_around([highest / 7, highest])):
         ticks = [value for value, _ in axis.ticks(max(most, 2))]
         assert axis.low * 0.999 <= ticks[0] <= ticks[-1] <= axis.high * 1.001
-        assert axis.share(highest) <= 1
+        assert axis.position(highest) <= 1
         assert len(ticks) <= max(most, 2) + 1
 
 

@@ -73,7 +73,7 @@ def test_a_violation_in_a_long_history_is_shown_by_a_few_operations(check):
         *("{", "[]", "\udcff", '{"value":' + "[" * 30_000, '{"process":1,"type":"invoke","f":"write"}'),
         *(event(0, "invoke", "read"), event(1, "ok", "read"), event(0, "ok", "read"), event(0, "ok", "write", 2)),
         *(event(1, "invoke", "add"), event(1, "invoke", "cas", 1), event(1, "invoke", "read", time=4)),
-        event(1, "invoke", "write", "x" * jepsen.MOST_LINE_BYTES),
+        event(1, "invoke", "write", "x" * jepsen.MAX_LINE_BYTES),
     ],
     ids=lambda line: ascii(line[:60]),
 )
@@ -85,12 +85,12 @@ def test_a_malformed_line_is_named(check, line):
 
 def test_an_empty_file_and_one_over_the_limit_are_refused(check, monkeypatch):
     assert check([])[0] == 2
-    monkeypatch.setattr(jepsen, "MOST_LINES", 3)
+    monkeypatch.setattr(jepsen, "MAX_LINES", 3)
     assert "line 4: over the limits of 3 lines" in check(done("write", 1) * 2)[1]
 
 
 def test_a_search_that_gives_up_is_undecided_and_hides_no_other_violation(check, monkeypatch):
-    monkeypatch.setattr(linearizability, "MOST_STEPS", 100)
+    monkeypatch.setattr(linearizability, "MAX_STEPS", 100)
     hard = [*(event(n, type, "write", n) for type in ("invoke", "ok") for n in range(30)), *done("read", 99)]
     assert check(hard)[0] == 11
     assert check([*hard, *done("read", 1, key="other")])[0] == 10
@@ -98,7 +98,10 @@ def test_a_search_that_gives_up_is_undecided_and_hides_no_other_violation(check,
 
 @st.composite
 def operations(draw):
-    kind, outcome = draw(st.sampled_from(list(jepsen.FUNCTIONS))), WriteOutcome(draw(st.sampled_from([0, 0, 1, 2, 2])))
+    kind, outcome = (
+        draw(st.sampled_from(list(jepsen.JEPSEN_FUNCTIONS))),
+        WriteOutcome(draw(st.sampled_from([0, 0, 1, 2, 2]))),
+    )
     value, expected, start, length = (draw(st.integers(0, most)) for most in (2, 2, 9, 3))
     return Operation(kind, "n", "k", value, start, start + length, "", outcome, revision=expected)
 
@@ -115,5 +118,5 @@ def test_exported_and_parsed_it_has_the_verdict_of_trying_every_order(history):
 
     possible = [one for one in history if one.outcome is not WriteOutcome.REFUSED]
     expected = fits_in_some_order([Interval(one, one.start, one.end if one.ok else inf) for one in possible], 0, step)
-    parsed = jepsen.ParsedHistory(line.encode() for line in jepsen.lines_of(history))
+    parsed = jepsen.ParsedHistory(line.encode() for line in jepsen.jepsen_lines(history))
     assert linearizability.check_linearizable(parsed).exit_code == (0 if expected else 10)

@@ -50,7 +50,7 @@ async def test_the_evidence_is_in_check_and_in_every_report(tmp_path, command):
 
 @pytest.mark.parametrize(("lost", "code"), [((), 11), (LOST, 5)])
 async def test_a_truncated_history_never_passes(tmp_path, command, monkeypatch, lost, code):
-    monkeypatch.setattr(history_file, "MOST_SAVED", 199)
+    monkeypatch.setattr(history_file, "MAX_SAVED_OPERATIONS", 199)
     run = await saved_run(tmp_path, lost)
     assert len(history_file.read_history(run.path).history.log) == 199
     assert command("check", "latest")[0] == code

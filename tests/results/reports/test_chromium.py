@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.results.graphs.model import Axis
-from confman_tui.results.reports.drawing import lanes
+from confman_tui.results.reports.drawing import draw_lanes
 from confman_tui.results.reports.writing import write_report
 from confman_tui.results.store.run_store import RunStore
 from tests.support.chromium import chromium, program
@@ -152,7 +152,7 @@ def test_fault_labels_stay_apart_in_the_browser(browser, reports, tmp_path):
     page = reports["one"].read_text()
     faults = [(tenth / 10, "restart 127.0.0.1:6100 (drill)", "fault") for tenth in range(0, 100, 2)]
     group = '<g class="labels">'
-    labels = str(lanes("", "", [], Axis(0, 10), {}, faults).svg).partition(group)[2].removesuffix("</g></svg>")
+    labels = str(draw_lanes("", "", [], Axis(0, 10), {}, faults).svg).partition(group)[2].removesuffix("</g></svg>")
     (tmp_path / "crowded.html").write_text(page.replace(group, group + labels, 1))
     browser.open(tmp_path / "crowded.html")
     shown = ".flag[visibility=visible]"

@@ -12,7 +12,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import ThresholdResult, ThresholdState, Unit
 from confman_tui.results.reports.commands import run_report
-from confman_tui.results.reports.writing import STEP_SUMMARY, reports_of_this_program
+from confman_tui.results.reports.writing import STEP_SUMMARY, write_reports_for_own_runs
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from tests.support import compared_runs
@@ -138,7 +138,7 @@ def test_wrong_input(tmp_path, words, message):
     assert "\n" not in str(caught.value)
 
 
-def test_the_flag_of_a_run_needs_one_without_a_screen():
+def test_the_report_flag_needs_a_headless_run():
     parsed = parse(["--headless", "--report", "html", "--report", "junit"])
     assert resolve(parsed.command, parsed.flags, {}).settings.reports == ("html", "junit")
     parsed = parse(["--report", "html"])
@@ -166,7 +166,7 @@ def test_a_program_reports_on_its_own_runs(tmp_path):
     first, last = (keep(tmp_path, f"repeat-{n}", seconds=5, group="repeat-1", repeat=n, **mine) for n in (1, 2))
     summary = tmp_path / "summary.md"
     lines = list(
-        reports_of_this_program(tmp_path, ("html", "junit", "markdown"), START + 5, {STEP_SUMMARY: str(summary)})
+        write_reports_for_own_runs(tmp_path, ("html", "junit", "markdown"), START + 5, {STEP_SUMMARY: str(summary)})
     )
     names = ("report.html", "report.xml", "report.md")
     assert lines == [*(f"report: {last.folder / name}" for name in names), "report: appended to GITHUB_STEP_SUMMARY"]

@@ -7,13 +7,13 @@ import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.compare import compare_runs
-from confman_tui.results.comparison.judging import judged
+from confman_tui.results.comparison.judging import compare_metrics
 from confman_tui.results.comparison.metrics import METRICS
-from confman_tui.results.comparison.model import Verdict
+from confman_tui.results.comparison.model import ComparisonVerdict
 from confman_tui.results.graphs.of_comparison import comparison_graphs
 from confman_tui.results.reports.commands import run_report
 from confman_tui.results.reports.writing import STEP_SUMMARY
-from confman_tui.results.store.manifest import Cluster, Figures, write_manifest
+from confman_tui.results.store.manifest import ClusterInfo, ManifestMetrics, write_manifest
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from tests.support.compared_runs import figures_of, keep, keep_drill, rounds_of
@@ -45,7 +45,7 @@ def in_order(text, *parts):
 
 
 def test_the_page_has_verdict_differences_table_and_graphs_in_this_order(tmp_path):
-    two_labels(tmp_path, cluster=Cluster(nodes=NODES, demo=True, fsync=True), git_commit="b" * 40)
+    two_labels(tmp_path, cluster=ClusterInfo(nodes=NODES, demo=True, fsync=True), git_commit="b" * 40)
     assert report(tmp_path, "before..after") == f"report: {tmp_path / 'report.html'}"
     page = (tmp_path / "report.html").read_text(encoding="utf-8")
     assert in_order(page, "✕ worse", "What differed", "fsync", "bbbbbbbbbb", "95 % interval", "Throughput by run")
@@ -69,7 +69,7 @@ def test_another_load_needs_anyway(tmp_path):
 
 @pytest.mark.parametrize(("state", "verdict"), [("passed", "**✅ better**"), ("failed", "**⚠️ better**")])
 def test_faster_runs_that_failed_are_not_shown_as_good(tmp_path, state, verdict):
-    two_labels(tmp_path, slower=0.5, ended=Figures(state=state, verdict="lost writes"))
+    two_labels(tmp_path, slower=0.5, ended=ManifestMetrics(state=state, verdict="lost writes"))
     text = report(tmp_path, "before..after", "--format", "markdown")
     assert verdict in text
     assert ("4 of 4 new runs failed: lost writes" in text) == (state == "failed")
@@ -99,6 +99,6 @@ def test_an_interval_excludes_zero_exactly_if_the_verdict_shows_a_difference(run
     def side(scale):
         return [{one.name: scale * (0.1 + run / 10_000) for one in METRICS[:6]} for run in range(runs)]
 
-    for one in judged(METRICS[:6], side(1.0), side(factor)):
+    for one in compare_metrics(METRICS[:6], side(1.0), side(factor)):
         excludes_zero = one.shift_low is not None and one.shift_high is not None and one.shift_low * one.shift_high > 0
-        assert excludes_zero == (one.verdict in (Verdict.BETTER, Verdict.WORSE))
+        assert excludes_zero == (one.verdict in (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE))

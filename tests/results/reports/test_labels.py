@@ -8,11 +8,11 @@ import pytest
 from confman_tui.checks import registry
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.history.finding import Bar, Evidence, Finding, Status
+from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.results.model import RunFault
 from confman_tui.results.reports.building import report_of
-from confman_tui.results.reports.circumstances import cluster_words
+from confman_tui.results.reports.circumstances import cluster_text
 from confman_tui.results.reports.evidence_picture import evidence_picture
 from confman_tui.results.reports.html import html
 from confman_tui.results.reports.model import RunData
@@ -32,7 +32,7 @@ from tests.support.result_samples import NODES
 )
 def test_the_header_names_the_system(system, demo, words):
     document = {"cluster": {"system": system, "nodes": ["http://10.0.0.1:2379"]}, "settings": {"demo": demo}}
-    assert cluster_words(RunData("", document=document)) == words
+    assert cluster_text(RunData("", document=document)) == words
 
 
 def test_the_top_graph_names_each_fault(tmp_path):
@@ -45,7 +45,9 @@ def test_the_top_graph_names_each_fault(tmp_path):
 
 def test_evidence_counts_from_the_start_of_the_run(monkeypatch):
     bars = Bar("a", 1003.9, 1004.0, "write"), Bar("b", 1010.5, 1010.59, "read", True)
-    monkeypatch.setattr(registry, "CHECKS", [lambda _: Finding("own", Status.FAILED, "", evidence=Evidence((), bars))])
+    monkeypatch.setattr(
+        registry, "CHECKS", [lambda _: Finding("own", FindingStatus.FAILED, "", evidence=Evidence((), bars))]
+    )
     (finding,) = registry.run_checks(RunHistory(OperationLog(), started=1000.0))
     drawn = evidence_picture(finding)
     assert drawn is not None

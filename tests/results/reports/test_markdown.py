@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from confman_tui.cluster.elections import ElectionCause
 from confman_tui.results.reports.building import report_of
-from confman_tui.results.reports.markdown import MOST_BYTES, escaped, markdown
+from confman_tui.results.reports.markdown import MAX_BYTES, escaped, markdown
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.reports.sources import data_of
 from tests.support.report_runs import keep
@@ -36,7 +36,7 @@ def test_a_report_says_why_a_leader_was_replaced():
 def test_ten_thousand_elections_fit():
     many = replace(result(), elections=(election(),) * 10_000)
     text = markdown([report_of(RunData(f"run-{number}", result=many)) for number in range(8)])
-    assert len(text.encode()) <= 64 * 1024 - 512 == MOST_BYTES
+    assert len(text.encode()) <= 64 * 1024 - 512 == MAX_BYTES
     assert "The first" in text
 
 

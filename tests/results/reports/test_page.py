@@ -68,14 +68,14 @@ def test_a_minute_is_small(minute):
     assert len(minute.encode()) < 500 * 1024
 
 
-def test_the_most_important_stands_first(minute):
+def test_the_most_important_part_comes_first(minute):
     places = [minute.index(words) for words in ("passed", "writes lost", "Latency p99", "Write downtime")]
     assert places == sorted(places)
     assert "2.34<small> s</small>" in minute
     assert minute.index("Writes lost") < minute.index("Throughput") < minute.index("Caveats")
 
 
-def test_it_asks_for_nothing(minute):
+def test_the_page_loads_no_external_resources(minute):
     found = parsed(minute)
     assert found.names <= ALLOWED
     assert found.addresses == ["data:,"]

@@ -6,13 +6,13 @@ import pytest
 
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
-from confman_tui.results.account import Account
+from confman_tui.results.account import RunTimeline
 from confman_tui.results.cluster_events import ClusterChanged, ElectionMeasured, WindowClosed
 from confman_tui.results.files.timeline_rows import Timeline, read_timeline
 from confman_tui.results.reports.building import report_of
 from confman_tui.results.reports.sources import data_of
-from confman_tui.results.reports.story import MOST_ROWS_DRAWN, story_of
-from confman_tui.results.reports.time_pictures import over_time, throughput
+from confman_tui.results.reports.story import MAX_ROWS_DRAWN, time_chart_data
+from confman_tui.results.reports.time_pictures import throughput, time_charts
 from confman_tui.results.store.run_store import RunStore
 from tests.support import screen_runs
 from tests.support.report_runs import the_election, timeline
@@ -41,7 +41,7 @@ def recorded():
     before = (NodeView(first, NodeState.LEADER, START - 60), NodeView(second, NodeState.FOLLOWER, START - 60))
     killed = (NodeView(first, states[0], START + 20.42), NodeView(second, NodeState.NOT_READY, START + 21.0))
     after = (killed[0], NodeView(second, NodeState.LEADER, START + 22.71))
-    account = Account()
+    account = RunTimeline()
     for event in (
         ClusterChanged(ClusterView(START + 0.1, before, first, 6, START - 60), 0.0),
         ClusterChanged(ClusterView(START + 21.4, killed, None, 6), 0.0),
@@ -49,13 +49,13 @@ def recorded():
         WindowClosed(WriteWindow(START + 20.39, START + 22.76, 0.03, likely_s=2.34)),
         ElectionMeasured(election),
     ):
-        account.take(event)
+        account.add_event(event)
     return account
 
 
 def test_the_lanes_have_the_moments_of_the_recorded_events(minute):
     account = recorded()
-    found = lanes(story_of(minute, account, account.outages(START, START + 60), ()))
+    found = lanes(time_chart_data(minute, account, account.outages(START, START + 60), ()))
     assert found["leader"] == [
         ("127.0.0.1:6100", 0.0, 20.42),
         ("", 20.42, 22.71),
@@ -67,7 +67,7 @@ def test_the_lanes_have_the_moments_of_the_recorded_events(minute):
 
 
 def test_without_events_all_is_known_to_the_second(minute):
-    found = lanes(story_of(minute, Account(), (), ()))
+    found = lanes(time_chart_data(minute, RunTimeline(), (), ()))
     assert [span[1:] for span in found["leader"]] == [(0.0, 20.0), (20.0, 22.0), (22.0, 60.0)]
     assert [label for label, *_ in found["127.0.0.1:6100"]] == ["leader", "down", "follower"]
 
@@ -76,9 +76,9 @@ def test_a_day_is_drawn_in_few_points(minute):
     rows = minute.rows
     start = rows[0].at
     day = tuple(replace(rows[index % 60], start=start + index).lasting(1.0) for index in range(20_000))
-    story = story_of(Timeline(day), Account(), (), ())
+    story = time_chart_data(Timeline(day), RunTimeline(), (), ())
     assert story is not None
-    assert len(story.rows) <= MOST_ROWS_DRAWN
+    assert len(story.rows) <= MAX_ROWS_DRAWN
     assert sum(row.ok for row in story.rows) == sum(row.ok for row in day)
     assert max(row.max_us or 0 for row in story.rows) == max(row.max_us or 0 for row in day)
     assert story.length_s == 20_000
@@ -90,21 +90,21 @@ def test_no_line_leads_over_a_second_without_success_or_a_long_one(minute):
     rows[2] = replace(rows[2], ok=0, writes_ok=0, p50_us=None, p95_us=None, p99_us=None, max_us=None)
     rows[4] = rows[4].lasting(4.0)
     rows[5] = replace(rows[5], start=rows[4].end).lasting(1.0)
-    story = story_of(Timeline(tuple(rows)), Account(), (), ())
+    story = time_chart_data(Timeline(tuple(rows)), RunTimeline(), (), ())
     assert story is not None
     at = [(round(point[0], 1), point[1]) for point in throughput(story).lines[0].points if point is not None]
     assert [second for second, _ in at] == [0, 0.5, 1.5, 2, 2, 2.5, 3, 3, 3.5, 4, 4, 6, 8, 8, 8.5, 9]
     assert len({y for _, y in at[4:7]}) == len({y for _, y in at[10:13]}) == 1
 
 
-def test_no_row_no_story():
-    assert story_of(Timeline(), Account(), (), ()) is None
+def test_no_rows_give_no_chart_data():
+    assert time_chart_data(Timeline(), RunTimeline(), (), ()) is None
 
 
 def test_a_watch_has_lanes_and_no_graphs():
-    story = story_of(Timeline(), recorded(), (), ())
+    story = time_chart_data(Timeline(), recorded(), (), ())
     assert lanes(story)["leader"] == [("127.0.0.1:6100", 0, 20.32), ("", 20.32, 22.61), ("127.0.0.1:6200", 22.61, 22.7)]
-    assert [picture.title for picture in over_time(story)] == ["Cluster"]
+    assert [picture.title for picture in time_charts(story)] == ["Cluster"]
 
 
 def test_a_watch_names_members_and_their_trouble_lasts_to_its_end(tmp_path):

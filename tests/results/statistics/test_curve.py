@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.results.statistics.curve import knee_of_decline, knee_of_growth, line_through
+from confman_tui.results.statistics.curve import fit_line, knee_of_decline, knee_of_growth
 
 _USERS = st.lists(st.integers(1, 10_000), min_size=2, max_size=30, unique=True).map(sorted)
 
@@ -80,25 +80,25 @@ def test_knees_of_decline(sizes, rates, knee):
 )
 def test_a_straight_line_is_found_again(xs, slope, start):
     thousands = [x / 1000 for x in xs]
-    line = line_through(thousands, [start + slope * x for x in thousands])
+    line = fit_line(thousands, [start + slope * x for x in thousands])
     assert line is not None
     assert line.slope == pytest.approx(slope, rel=1e-6, abs=1e-5)
-    assert line.start == pytest.approx(start, rel=1e-6, abs=1e-3)
-    assert 0 <= line.fit <= 1
+    assert line.intercept == pytest.approx(start, rel=1e-6, abs=1e-3)
+    assert 0 <= line.r_squared <= 1
 
 
 def test_lines_that_cannot_be_and_their_fit():
-    assert line_through([1.0], [2.0]) is None
-    assert line_through([1.0, 1.0], [2.0, 3.0]) is None
-    level = line_through([0.0, 1.0], [2.0, 2.0])
+    assert fit_line([1.0], [2.0]) is None
+    assert fit_line([1.0, 1.0], [2.0, 3.0]) is None
+    level = fit_line([0.0, 1.0], [2.0, 2.0])
     assert level is not None
-    assert (level.slope, level.start, level.fit, level.within) == (0.0, 2.0, 1.0, None)
-    noisy = line_through([0.0, 1.0, 2.0, 3.0], [0.0, 3.0, 1.0, 4.0])
+    assert (level.slope, level.intercept, level.r_squared, level.slope_margin) == (0.0, 2.0, 1.0, None)
+    noisy = fit_line([0.0, 1.0, 2.0, 3.0], [0.0, 3.0, 1.0, 4.0])
     assert noisy is not None
     assert noisy.slope == pytest.approx(1.0)
-    assert noisy.fit == pytest.approx(0.5)
+    assert noisy.r_squared == pytest.approx(0.5)
     # t(2) = 4.303, SSE = 5, Sxx = 5
-    assert noisy.within == pytest.approx(4.3027 * (5 / 2 / 5) ** 0.5, rel=1e-4)
+    assert noisy.slope_margin == pytest.approx(4.3027 * (5 / 2 / 5) ** 0.5, rel=1e-4)
 
 
 def test_the_interval_of_a_slope_covers_the_true_one_19_times_in_20():
@@ -106,8 +106,8 @@ def test_the_interval_of_a_slope_covers_the_true_one_19_times_in_20():
     xs = [0.1, 1.0, 5.0, 10.0]
     covered = 0
     for _ in range(1000):
-        line = line_through(xs, [2 + 0.7 * x + chance.gauss(0, 0.3) for x in xs])
+        line = fit_line(xs, [2 + 0.7 * x + chance.gauss(0, 0.3) for x in xs])
         assert line is not None
-        assert line.within is not None
-        covered += abs(line.slope - 0.7) <= line.within
+        assert line.slope_margin is not None
+        covered += abs(line.slope - 0.7) <= line.slope_margin
     assert covered / 1000 == pytest.approx(0.95, abs=0.02)

@@ -13,13 +13,13 @@ from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Ver
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
 from confman_tui.results.model import ThresholdState
-from confman_tui.results.previous_run import KeptRun
-from confman_tui.results.statistics.opening import opening_matters
-from confman_tui.results.statistics.repeats import combined, spreads, typical, values_of
-from confman_tui.results.store.manifest import Cluster, write_manifest
+from confman_tui.results.previous_run import PreviousRun
+from confman_tui.results.statistics.opening import first_seconds_differ
+from confman_tui.results.statistics.repeats import median_of, merge_repeats, spreads, values_of
+from confman_tui.results.store.manifest import ClusterInfo, write_manifest
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.sentences import comparison_line, opening_line
-from confman_tui.results.thresholds.evaluation import judged
+from confman_tui.results.tables.sentences import comparison_line, first_seconds_line
+from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.verdict import verdict_of
 from tests.support import compared_runs, result_samples
@@ -31,7 +31,7 @@ def test_repeats_hold_each_run_and_their_spread():
     assert result.outcome.rps == 98, "the last run's, as its files are"
     rps = spreads(result)["rps"]
     assert (rps.runs, rps.median, rps.min, rps.max, rps.mean) == (5, 100, 96, 104, 100)
-    assert typical(result, "rps") == 100
+    assert median_of(result, "rps") == 100
     document = scenario_document(result)
     assert [run["rps"] for run in document["repeats"]] == [100, 104, 96, 102, 98]
     assert set(document["repeated"]) == {"rps", "p50_us", "p95_us", "p99_us", "max_us"}
@@ -53,15 +53,15 @@ def test_repeats_hold_each_run_and_their_spread():
 )
 def test_a_threshold_has_the_worst_value_of_all_runs(text, values, state, worst):
     threshold = parse(text)
-    runs = [replace(result_samples.run(100), thresholds=(judged(threshold, value),)) for value in values]
-    [found] = reduce(combined, runs).thresholds
+    runs = [replace(result_samples.run(100), thresholds=(check_value(threshold, value),)) for value in values]
+    [found] = reduce(merge_repeats, runs).thresholds
     assert (found.state, found.value) == (state, worst)
     assert [run.thresholds[0].state for run in runs][-1] is ThresholdState.HELD, "the last run's own stays"
 
 
 def test_a_run_without_success_fails_all_of_them():
     nothing = replace(result_samples.run(100), outcome=result_samples.outcome(requests=5, failures=5))
-    assert verdict_of(combined(nothing, result_samples.run(100))).exit_code == EXIT_NO_SUCCESS
+    assert verdict_of(merge_repeats(nothing, result_samples.run(100))).exit_code == EXIT_NO_SUCCESS
 
 
 def test_a_single_run_has_no_repeats():
@@ -72,16 +72,16 @@ def test_a_single_run_has_no_repeats():
 def test_a_write_lost_in_any_run_is_never_forgotten():
     lost = Verification(acknowledged=10, checked=10, lost=1, broken=(BrokenKey("bench-small-000/a", Breach.LOST),))
     first = replace(result_samples.result(), verification=lost)
-    whole = combined(first, result_samples.result())
+    whole = merge_repeats(first, result_samples.result())
     assert whole.verification is not None
     assert (whole.verification.lost, whole.verification.acknowledged) == (1, 1330)
     assert whole.verification.lost_keys == lost.lost_keys
     assert len(whole.elections) == 2
     behind = (UnreadNode(result_samples.NODES[2], "not ready for 30 s"),)
-    again = combined(whole, replace(result_samples.result(), verification=replace(lost, without=behind)))
+    again = merge_repeats(whole, replace(result_samples.result(), verification=replace(lost, without=behind)))
     assert again.verification is not None
     assert again.verification.without == behind
-    unverified = combined(replace(first, verification=None), replace(first, verification=None))
+    unverified = merge_repeats(replace(first, verification=None), replace(first, verification=None))
     assert unverified.verification is None
 
 
@@ -92,23 +92,23 @@ def test_a_stale_read_of_any_run_is_never_forgotten():
     )  # fmt: skip
     fresh = ReadsVerdict(reads=60, registers=3, linearizable=True, enough=True)
     first = replace(result_samples.result(), reads_verdict=stale)
-    whole = combined(first, replace(result_samples.result(), reads_verdict=fresh)).reads_verdict
+    whole = merge_repeats(first, replace(result_samples.result(), reads_verdict=fresh)).reads_verdict
     assert whole == replace(stale, reads=110, registers=6)
-    assert combined(first, result_samples.result()).reads_verdict == stale
+    assert merge_repeats(first, result_samples.result()).reads_verdict == stale
 
 
 def test_a_run_that_was_stopped_counts_for_no_spread():
-    whole = combined(result_samples.repeated([100, 104]), result_samples.run(30, stopped_early=True))
+    whole = merge_repeats(result_samples.repeated([100, 104]), result_samples.run(30, stopped_early=True))
     assert values_of(whole, "rps") == [100, 104]
     assert len(whole.repeats) == 3
-    only = combined(result_samples.run(30, stopped_early=True), result_samples.run(20, stopped_early=True))
+    only = merge_repeats(result_samples.run(30, stopped_early=True), result_samples.run(20, stopped_early=True))
     assert values_of(only, "rps") == [30, 20]
 
 
 def test_runs_without_success_have_a_spread_of_what_there_is():
     nothing = result_samples.run(0, p99_us=None)
-    assert list(spreads(combined(nothing, nothing))) == ["rps"]
-    assert "p99" not in results_table([combined(nothing, nothing)]).split("elections")[0].split("\n\n")[-1]
+    assert list(spreads(merge_repeats(nothing, nothing))) == ["rps"]
+    assert "p99" not in results_table([merge_repeats(nothing, nothing)]).split("elections")[0].split("\n\n")[-1]
 
 
 def saved(result, folder):
@@ -122,8 +122,8 @@ def with_folder(result, folder, id, **manifest):
 
 
 def against_previous(result, folder, **manifest):
-    previous = KeptRun(result_samples.settings_for(folder), "read-10u")
-    return previous.compared(with_folder(result, folder, "new", **manifest))
+    previous = PreviousRun(result_samples.settings_for(folder), "read-10u")
+    return previous.with_comparison(with_folder(result, folder, "new", **manifest))
 
 
 def test_saved_results_are_read_back(tmp_path):
@@ -159,8 +159,8 @@ def test_a_difference_smaller_than_the_noise_is_called_noise(tmp_path, before, a
     [
         *({"users": 11}, {"payload_bytes": 10}, {"warmup_s": 5.0}, {"tier": "large"}, {"of_scenario": "read-1u"}),
         *({"reads": "entry"}, {"request_timeout_s": 30.0}, {"keepalive_s": 5.0, "routing": "sticky"}),
-        {"cluster": Cluster(nodes=("http://10.0.0.1:6100",))},
-        {"cluster": Cluster(nodes=result_samples.NODES, demo=True, fsync=True)},
+        {"cluster": ClusterInfo(nodes=("http://10.0.0.1:6100",))},
+        {"cluster": ClusterInfo(nodes=result_samples.NODES, demo=True, fsync=True)},
     ],
     ids=str,
 )
@@ -219,17 +219,17 @@ def test_the_table_of_repeated_runs():
 
 def test_the_first_seconds_are_shown_where_they_matter():
     first = result_samples.run(88, opening=result_samples.opening())
-    assert opening_matters(first)
-    assert opening_line(first) == (
+    assert first_seconds_differ(first)
+    assert first_seconds_line(first) == (
         "read-10u: first 2.0 s: 50.0 req/s, p50 22.0, p99 191 ms; then 88.0 req/s, p50 8.00, p99 27.0 ms; "
         "--warmup 2 leaves them out"
     )
     steady = result_samples.opening(ok=176, p50_us=8_100, p99_us=28_000)
-    assert not opening_matters(result_samples.run(88, opening=steady))
-    assert opening_line(result_samples.run(88, opening=steady)) == ""
+    assert not first_seconds_differ(result_samples.run(88, opening=steady))
+    assert first_seconds_line(result_samples.run(88, opening=steady)) == ""
     warm = result_samples.run(88, opening=replace(steady, left_out=True, seconds=5.0, ok=440))
-    assert opening_line(warm).startswith("read-10u: warm-up of 5.0 s left out: 88.0 req/s, p50 8.10")
-    assert opening_line(result_samples.run(88)) == ""
+    assert first_seconds_line(warm).startswith("read-10u: warm-up of 5.0 s left out: 88.0 req/s, p50 8.10")
+    assert first_seconds_line(result_samples.run(88)) == ""
 
 
 def test_the_first_seconds_in_json():

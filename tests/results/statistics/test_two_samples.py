@@ -59,8 +59,8 @@ def test_welch_of_one_run_and_of_runs_without_spread(stats):
     assert single.p == pytest.approx(float(2 * stats.t.sf(3 / (4 * (4 / 3) ** 0.5), 2)))
     alike = welch([5.0, 5.0], [5.0, 5.0])
     apart = welch([5.0, 5.0], [6.0, 6.0])
-    assert (alike.p, alike.is_certain) == (1.0, False)
-    assert (apart.p, apart.low, apart.high, apart.is_certain) == (0.0, 1.0, 1.0, True)
+    assert (alike.p, alike.is_significant) == (1.0, False)
+    assert (apart.p, apart.low, apart.high, apart.is_significant) == (0.0, 1.0, 1.0, True)
     with pytest.raises(ValueError):
         welch([], [1.0])
 
@@ -108,7 +108,7 @@ def test_hodges_lehmann_by_hand():
     found = mann_whitney(before, after)
     # U of two or less has probability 4/252, of three or less 7/252: the third differences from either end
     assert (found.size, found.low, found.high) == (median(differences), differences[2], differences[-3])
-    assert found.is_certain
+    assert found.is_significant
     assert mann_whitney([1.0, 2, 3], [4.0, 5, 6]).low is None
 
 

@@ -97,7 +97,7 @@ def test_nothing_is_there(tmp_path):
     assert "nowhere is not there" in refused(tmp_path / "nowhere")
 
 
-def test_all_about_one(tmp_path):
+def test_show_prints_the_details_of_a_run(tmp_path):
     folder = kept(tmp_path, 0, result_samples.result(), git_commit="c" * 40, git_branch="main")
     text = said(tmp_path, "show", "latest")
     for words in (folder.id, "2 cores, EPYC, 8.0 GB", "cccccccccccc on main", "tier small", "88.0", str(folder.path)):

@@ -9,13 +9,13 @@ from hdrh.log import HistogramLogReader
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.load.histogram import DIGITS, HIGHEST_US, LOWEST_US, encode, histogram_of
+from confman_tui.load.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS, encode, histogram_of
 from confman_tui.results.store.latency_log import LatencyLog
 from tests.support.result_samples import START
 
 
 def _reference():
-    return HdrHistogram(LOWEST_US, HIGHEST_US, DIGITS)
+    return HdrHistogram(LOWEST_US, HIGHEST_US, SIGNIFICANT_DIGITS)
 
 
 @given(st.dictionaries(st.integers(0, 100_000_000), st.integers(1, 1000), max_size=40))
@@ -33,9 +33,9 @@ def test_each_second_is_read_back(tmp_path):
     seconds = [Counter({900: 3, 2_500: 1}), Counter[int](), Counter({1_000_000: 2})]
     log = LatencyLog(tmp_path / "read.hlog", START)
     for number, latencies in enumerate(seconds):
-        log.second(START + number, START + number + 1, latencies)
+        log.append_interval(START + number, START + number + 1, latencies)
     log.close()
-    log.second(START, START + 1, {1: 1})
+    log.append_interval(START, START + 1, {1: 1})
     assert log.trouble == ""
     reader = HistogramLogReader(str(tmp_path / "read.hlog"), _reference())
     for number, latencies in enumerate(seconds):
@@ -54,7 +54,7 @@ def test_a_log_that_is_cut_off_is_readable_up_to_there(tmp_path):
     path = tmp_path / "write.hlog"
     log = LatencyLog(path, START)
     for number in range(3):
-        log.second(START + number, START + number + 1, {1000 + number: 1})
+        log.append_interval(START + number, START + number + 1, {1000 + number: 1})
     whole = path.read_bytes()  # not closed: each line is flushed
     path.write_bytes(whole[: whole.rstrip(b"\n").rfind(b"\n") + 1])
     reader = HistogramLogReader(str(path), _reference())
@@ -72,7 +72,7 @@ def test_a_full_disk_is_reported_and_the_rest_is_dropped(tmp_path):
     resource.setrlimit(resource.RLIMIT_FSIZE, (600, before[1]))
     try:
         for number in range(20):
-            log.second(START + number, START + number + 1, {1000: 1})
+            log.append_interval(START + number, START + number + 1, {1000: 1})
     finally:
         resource.setrlimit(resource.RLIMIT_FSIZE, before)
         signal.signal(signal.SIGXFSZ, handler)
@@ -82,6 +82,6 @@ def test_a_full_disk_is_reported_and_the_rest_is_dropped(tmp_path):
 
 def test_a_file_that_can_not_be_made(tmp_path):
     log = LatencyLog(tmp_path / "no" / "read.hlog", START)
-    log.second(START, START + 1, {1: 1})
+    log.append_interval(START, START + 1, {1: 1})
     log.close()
     assert "read.hlog can't be written: no such file or directory" in log.trouble

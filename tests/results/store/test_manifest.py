@@ -58,7 +58,7 @@ def test_of_a_newer_version_what_is_understood_is_taken(folder):
         ('{"kind": "drill", "started": 1, "schema_version": 99, "id": 5, "figures": {"rps": 1e999}}', "is not the"),
     ],
 )
-def test_a_damaged_one_is_one_sentence(folder, text, why):
+def test_a_damaged_manifest_gives_a_one_sentence_error(folder, text, why):
     (folder / FILE_NAME).write_text(text)
     with pytest.raises(ResultsError, match=why) as caught:
         read_manifest(folder)

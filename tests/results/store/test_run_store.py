@@ -103,9 +103,9 @@ def test_repeats_belong_together_and_steps_to_their_series(tmp_path):
     series = kept(tmp_path, 5, kind="series", scenario="write-10u-users")
     steps = [kept(tmp_path, 6 + number, kind="step", parent=series.id, users=10 + number) for number in range(2)]
     store = RunStore(tmp_path)
-    together = [one.id for one in store.together(store.find(repeats[1].id))]
+    together = [one.id for one in store.repeats(store.find(repeats[1].id))]
     assert together == [first.id, *(one.id for one in repeats)]
-    assert [one.id for one in store.together(store.find(series.id))] == [series.id]
+    assert [one.id for one in store.repeats(store.find(series.id))] == [series.id]
     assert [one.id for one in store.steps(store.find(series.id))] == [one.id for one in steps]
     assert set(store.remove([series.id])) == {series.id, *(one.id for one in steps)}
     assert len(store.runs()) == 3
@@ -119,7 +119,7 @@ def test_all_but_the_newest_go_and_steps_with_their_series(tmp_path):
     step = kept(tmp_path, 4, kind="step", parent=series.id)
     orphan = kept(tmp_path, 5, kind="step", parent="gone")
     store = RunStore(tmp_path)
-    assert len(store.beyond(2)) == 3
+    assert len(store.prunable(2)) == 3
     assert len(store.prune(2)) == 3
     assert {one.id for one in store.runs()} == {series.id, step.id, orphan.id}
     assert store.prune(2) == ()
@@ -132,7 +132,7 @@ def test_a_run_that_is_under_way_stays(tmp_path):
     running = kept(tmp_path, 0, complete=False, ended=None, writer_pid=os.getpid(), writer_started=started)
     another = kept(tmp_path, 1, complete=False, ended=None, writer_pid=os.getpid(), writer_started=started - 100)
     store = RunStore(tmp_path)
-    assert [one.id for one in store.beyond(0)] == [another.id], "the number was given to another process since"
+    assert [one.id for one in store.prunable(0)] == [another.id], "the number was given to another process since"
     with pytest.raises(UsageError, match="is in progress"):
         store.remove([another.id, running.id])
     assert len(store.runs()) == 2, "nothing is removed then"

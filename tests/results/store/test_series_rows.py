@@ -6,27 +6,27 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.core.errors import EXIT_OK, EXIT_UNJUDGED, UsageError
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, UsageError
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.comparison.commands import run_compare
 from confman_tui.results.offline.commands import export_history, run_check
 from confman_tui.results.reports.commands import run_report
-from confman_tui.results.statistics.repeats import combined
+from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.store.commands import run_runs
-from confman_tui.results.store.manifest import Figures
-from confman_tui.results.store.measured import figures_of
+from confman_tui.results.store.manifest import ManifestMetrics
+from confman_tui.results.store.measured import scenario_run_metrics
 from confman_tui.results.store.run_store import RunStore
-from confman_tui.results.thresholds.evaluation import judged
+from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse as threshold
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
-from confman_tui.tui.replay.run import the_run
+from confman_tui.tui.replay.run import requested_run
 from tests.support import result_samples
 from tests.support.kept_runs import kept, kept_search
 
 COMMANDS = {"runs": run_runs, "report": run_report, "compare": run_compare, "check": run_check}
-COMMANDS |= {"export": export_history, "replay": lambda settings: (the_run(settings).id, 0)}
+COMMANDS |= {"export": export_history, "replay": lambda settings: (requested_run(settings).id, 0)}
 
 
 def said(output_dir, *words):
@@ -52,20 +52,20 @@ def test_a_search_is_one_row_that_opens_into_its_trials(tmp_path):
 
 
 def test_a_failed_step_is_not_hidden_in_a_series_that_does_not_say_so(tmp_path):
-    series = kept(tmp_path, 0, kind="series", complete=False, figures=Figures())
-    lost = Figures(state="failed", exit_code=5, reasons=("1 write lost",))
+    series = kept(tmp_path, 0, kind="series", complete=False, figures=ManifestMetrics())
+    lost = ManifestMetrics(state="failed", exit_code=5, reasons=("1 write lost",))
     step = kept(tmp_path, 1, kind="step", parent=series.id, figures=lost)
     assert said(tmp_path, "runs").splitlines()[1].split()[0] == step.id
 
 
 def test_a_failed_threshold_in_an_ordinary_series_stays_a_failure(tmp_path):
     series = kept(tmp_path, 0, kind="series")
-    step = kept(tmp_path, 1, kind="step", parent=series.id, figures=Figures(state="failed", exit_code=9))
+    step = kept(tmp_path, 1, kind="step", parent=series.id, figures=ManifestMetrics(state="failed", exit_code=9))
     assert RunStore(tmp_path).find(step.id).manifest.figures.state == "failed"
 
 
 def test_only_overload_is_excused_in_a_trial():
-    slow = (judged(threshold("write.p(99)<50ms"), 80_000.0),)
+    slow = (check_value(threshold("write.p(99)<50ms"), 80_000.0),)
     trial = result_samples.result(elections=(), thresholds=slow, is_trial=True)
     assert (verdict_of(trial).state, verdict_of(trial).exit_code) == (State.OVER_LIMIT, EXIT_OK)
     assert verdict_of(replace(trial, is_trial=False)).state is State.FAILED
@@ -77,10 +77,10 @@ def stopped(requests=0, **changes):
     return replace(run, outcome=replace(run.outcome, requests=requests, failures=requests, stopped_early=True))
 
 
-@pytest.mark.parametrize("thresholds", [(), (judged(threshold("write.p(99)<50ms"), None),)])
+@pytest.mark.parametrize("thresholds", [(), (check_value(threshold("write.p(99)<50ms"), None),)])
 def test_a_run_stopped_in_its_warmup_is_inconclusive(thresholds):
     verdict = verdict_of(stopped(thresholds=thresholds))
-    assert (str(verdict), verdict.exit_code) == ("inconclusive: stopped in warm-up", EXIT_UNJUDGED)
+    assert (str(verdict), verdict.exit_code) == ("inconclusive: stopped in warm-up", EXIT_INCONCLUSIVE)
     assert len(verdict.reasons) == 1
 
 
@@ -89,12 +89,12 @@ def test_a_stopped_run_whose_requests_all_failed_has_failed():
 
 
 def test_a_repeat_stopped_in_its_warmup_does_not_fail_the_earlier_ones():
-    both = combined(result_samples.result(elections=()), stopped())
+    both = merge_repeats(result_samples.result(elections=()), stopped())
     assert str(verdict_of(both)) == "passed with warnings: stopped early"
 
 
 def test_a_warmup_stop_that_an_earlier_release_saved_as_failed_is_listed_as_inconclusive(tmp_path):
-    old = Figures(requests=0, state="failed", exit_code=1, reasons=("no request succeeded",))
+    old = ManifestMetrics(requests=0, state="failed", exit_code=1, reasons=("no request succeeded",))
     kept(tmp_path, 0, stopped(), stopped_early=True, figures=old)
     assert said(tmp_path, "runs").endswith("inconclusive: stopped in warm-up")
 
@@ -104,7 +104,9 @@ def elsewhere(tmp_path):
     """Two different runs in directories of one name, outside any output folder."""
     for number, name in enumerate(("old", "new")):
         result = result_samples.result()
-        shutil.move(kept(tmp_path / "made", number, result, figures=figures_of(result)).path, tmp_path / name / "run")
+        shutil.move(
+            kept(tmp_path / "made", number, result, figures=scenario_run_metrics(result)).path, tmp_path / name / "run"
+        )
     return tmp_path / "old" / "run", tmp_path / "new" / "run"
 
 

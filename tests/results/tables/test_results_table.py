@@ -120,7 +120,7 @@ def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():
     assert "7 probe writes and 35 warm-up writes" in table
 
 
-def test_a_stall_without_an_election_is_none():
+def test_a_leader_stall_is_not_counted_as_an_election():
     stall = result_samples.election(
         fault=None, new_leader=result_samples.NODES[0], term_before=1, term_after=1, serving_s=0.96
     )

@@ -3,8 +3,14 @@
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.thresholds.asked import asked_of, check, chosen_of, every_run, for_run
-from confman_tui.results.thresholds.listing import listing
+from confman_tui.results.thresholds.asked import (
+    check,
+    configured_thresholds,
+    for_run,
+    planned_scenarios,
+    runnable_names,
+)
+from confman_tui.results.thresholds.listing import help_text
 from confman_tui.results.thresholds.metrics import METRICS
 from confman_tui.settings import resolve
 from confman_tui.settings.resolution import Flags
@@ -42,7 +48,7 @@ def test_a_table_by_scenario_in_the_settings_file(tmp_path):
     """
     found = resolved(file=file, folder=tmp_path)
     check(found)
-    assert [str(one) for one in asked_of(found.settings)] == [
+    assert [str(one) for one in configured_thresholds(found.settings)] == [
         "lost.count==0",
         "write-10u: write.p(99)<50ms",
         "write-10u: write.p(99)[10s]<80ms abort",
@@ -89,7 +95,7 @@ def test_a_wrong_file_names_itself_and_what_is_allowed(tmp_path, file, named):
         ),
     ],
 )
-def test_one_sentence_for_what_can_not_be(flags, environ, named):
+def test_an_impossible_threshold_gives_a_one_sentence_error(flags, environ, named):
     with pytest.raises(UsageError) as caught:
         check(resolved(flags, environ))
     for word in named:
@@ -105,9 +111,9 @@ def test_thresholds_for_other_scenarios_in_the_file_are_ignored(tmp_path):
 
 def test_each_run_has_those_that_are_its_own():
     texts = ["write.p(99)<50ms", "read.p(99)<5ms", "write-10u: write.max<1s", "read-50u: read.max<1s", "lost.count==0"]
-    asked = asked_of(resolved({"threshold": texts}).settings)
+    asked = configured_thresholds(resolved({"threshold": texts}).settings)
 
-    every = every_run(resolved().settings)
+    every = runnable_names(resolved().settings)
 
     def of(scenario, users, share, chosen=every):
         return [
@@ -132,14 +138,14 @@ def test_each_run_has_those_that_are_its_own():
 
 
 def test_the_scenarios_to_run():
-    assert chosen_of(resolved().settings) == every_run(resolved().settings)
-    assert chosen_of(resolved({"headless": True, "scenario": ["read-1u"]}).settings) == ("read-1u",)
-    assert chosen_of(resolved({"demo": True}, command="drill").settings) == ("drill",)
-    assert chosen_of(resolved({"demo": True}, command="sweep").settings) == ("read-1u", "write-1u")
+    assert planned_scenarios(resolved().settings) == runnable_names(resolved().settings)
+    assert planned_scenarios(resolved({"headless": True, "scenario": ["read-1u"]}).settings) == ("read-1u",)
+    assert planned_scenarios(resolved({"demo": True}, command="drill").settings) == ("drill",)
+    assert planned_scenarios(resolved({"demo": True}, command="sweep").settings) == ("read-1u", "write-1u")
 
 
 def test_the_list_names_every_metric_in_100_columns():
-    lines = listing().splitlines()
+    lines = help_text().splitlines()
     assert max(map(len, lines)) <= 100
     for metric in METRICS:
         assert any(line.startswith(f"{metric.name} ") for line in lines), metric.name

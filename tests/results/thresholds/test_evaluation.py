@@ -10,22 +10,27 @@ from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.watch_mode import WatchPace, WatchUse
 from confman_tui.core.percentiles import percentile
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
-from confman_tui.load.histogram import LatencyCounts, encode, slots_of
+from confman_tui.load.histogram import LatencyCounts, decode_buckets, encode
 from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.files.scenario_json import result_from, scenario_document
 from confman_tui.results.files.series_files import read_series, save_series
-from confman_tui.results.late_phantoms import drill_with_late, result_with_late
+from confman_tui.results.late_phantoms import drill_with_phantoms, result_with_phantoms
 from confman_tui.results.model import DrillEnded, ThresholdState
-from confman_tui.results.statistics.repeats import combined
+from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.series_table import series_table
 from confman_tui.results.thresholds import evaluation
-from confman_tui.results.thresholds.evaluation import final
+from confman_tui.results.thresholds.evaluation import check_final
 from confman_tui.results.thresholds.grammar import parse
-from confman_tui.results.thresholds.words import count_words, failure_words, threshold_line, value_words
+from confman_tui.results.thresholds.words import (
+    format_threshold_value,
+    threshold_count_text,
+    threshold_failure_text,
+    threshold_line,
+)
 from confman_tui.results.verdict import verdict_of
-from confman_tui.session.running.drill import with_load
+from confman_tui.session.running.drill import with_load_verdict
 from tests.support import result_samples
 
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
@@ -34,7 +39,7 @@ RESULT = result_samples.result(verification=KEPT, reads_verdict=STALE)
 
 
 def judged(text, result=RESULT):
-    return final(parse(text), result)
+    return check_final(parse(text), result)
 
 
 def mixed():
@@ -108,8 +113,8 @@ def test_reads_and_writes_of_a_mixed_run_apart():
 
 def test_many_thresholds_read_a_histogram_once(monkeypatch):
     decoded = []
-    evaluation._slots.cache_clear()
-    monkeypatch.setattr(evaluation, "slots_of", lambda text: decoded.append(text) or slots_of(text))
+    evaluation._merged_buckets.cache_clear()
+    monkeypatch.setattr(evaluation, "decode_buckets", lambda text: decoded.append(text) or decode_buckets(text))
     result = mixed()
     for percent in range(1, 90):
         assert judged(f"write.p({percent}.5)<1s", result).state is ThresholdState.HELD
@@ -154,7 +159,7 @@ def test_a_lost_write_is_known_even_where_not_all_could_be_judged():
     assert judged("lost.count==0", broken).state is ThresholdState.BROKEN
 
 
-def test_no_stale_read_is_none_where_enough_was_read():
+def test_zero_stale_reads_needs_enough_reads():
     fresh = replace(RESULT, reads_verdict=ReadsVerdict(reads=711, registers=3, enough=True, note="the search gave up"))
     assert judged("reads.stale.max<500ms", fresh).value == judged("reads.stale.count==0", fresh).value == 0
     few = replace(RESULT, reads_verdict=replace(STALE, enough=False))
@@ -170,14 +175,14 @@ def test_no_outage_is_zero_unless_there_were_no_writes():
     assert judged("unavailable.max<5s", blind).state is ThresholdState.UNKNOWN
 
 
-def test_each_that_was_not_held_is_a_reason_of_its_own():
+def test_each_failed_threshold_is_its_own_reason():
     ended = tuple(map(judged, ("write.p(99)<50ms", "failures.rate<1%", "elections.count==0")))
     reasons = verdict_of(replace(RESULT, thresholds=ended)).reasons
     assert [(reason.code, reason.text) for reason in reasons] == [
         (9, "threshold write.p(99)<50ms failed: 110 ms"),
         (9, "threshold elections.count==0 failed: 1"),
     ]
-    assert count_words(ended) == "2 of 3 thresholds failed"
+    assert threshold_count_text(ended) == "2 of 3 thresholds failed"
 
 
 def test_table_and_json_hold_them_and_old_files_load():
@@ -209,14 +214,14 @@ def test_of_repeated_runs_the_worst_counts():
     fast = replace(RESULT, outcome=fast_outcome)
     fast = replace(fast, thresholds=(judged("write.p(99)<50ms", fast), judged("lost.count==0", fast)))
     for runs in ((slow, fast), (fast, slow)):
-        whole = combined(*runs)
+        whole = merge_repeats(*runs)
         assert [one.state for one in whole.thresholds] == [ThresholdState.BROKEN, ThresholdState.HELD]
         assert whole.thresholds[0].value == 110_400
 
 
 def test_late_phantoms_are_judged_again():
     result = replace(RESULT, thresholds=(judged("phantom.count==0"), judged("write.p(99)<50ms")))
-    late = result_with_late(result, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
+    late = result_with_phantoms(result, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
     assert [one.state for one in late.thresholds] == [ThresholdState.BROKEN, ThresholdState.BROKEN]
     assert late.thresholds[0].value == 1
 
@@ -241,24 +246,24 @@ def test_late_phantoms_are_judged_again():
 )
 def test_a_value_has_its_unit_and_never_looks_like_the_limit_that_it_is_not(text, value, words):
     threshold = parse(text)
-    assert value_words(value, threshold.measured_in, threshold.limit) == words
+    assert format_threshold_value(value, threshold.measured_in, threshold.limit) == words
 
 
 def test_text_of_a_damaged_file_is_one_line():
     odd = replace(judged("lost.count==0"), expression="x\n\x1b[31m", why="y\nz", state=ThresholdState.UNKNOWN)
-    for words in (threshold_line(odd), failure_words(odd)):
+    for words in (threshold_line(odd), threshold_failure_text(odd)):
         assert words.isprintable()
 
 
 def test_a_drill_shows_thresholds_in_its_verdict_its_table_and_its_document():
     thresholds = tuple(map(judged, ("unavailable.max<1s", "lost.count==0")))
     load = replace(RESULT, name="drill", thresholds=thresholds, reads_verdict=None)
-    ended = with_load(DrillEnded((), KEPT, "1 of 1 rounds checked"), load)
+    ended = with_load_verdict(DrillEnded((), KEPT, "1 of 1 rounds checked"), load)
     assert ended.exit_code == 9
     assert ended.verdict == "1 of 1 rounds checked; 1 of 2 thresholds failed"
     assert "thresholds:\n  ✖ unavailable.max<1s: failed at 1.62 s\n  ✔ lost.count==0: 0" in drill_table(ended)
     assert [one["state"] for one in drill_document(ended)["thresholds"]] == ["broken", "held"]
-    late = drill_with_late(ended, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
+    late = drill_with_phantoms(ended, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
     assert late.thresholds == ended.thresholds
 
 

@@ -158,7 +158,7 @@ def thresholds(draw):
         unit = draw(st.sampled_from(["", "%"]))
         amount = draw(st.decimals(0, 100 if unit else Decimal("0.9999"), places=4))
     percent = draw(st.just(0) | st.integers(10_000, 1_000_000)) / 10_000 if aggregation == PERCENTILE else None
-    window_s = draw(st.none() | st.integers(1, 600)) if metric.windows else None
+    window_s = draw(st.none() | st.integers(1, 600)) if metric.supports_windows else None
     scenario = draw(st.none() | st.sampled_from([*names(), DRILL_NAME, "read-77u"]))
     sign = draw(st.sampled_from(sorted(OPERATORS)))
     return Threshold(

@@ -13,7 +13,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause, OperationSample
 from confman_tui.results.model import Outage, ThresholdResult, ThresholdState
 from confman_tui.results.thresholds.grammar import parse
-from confman_tui.results.thresholds.live import LiveThresholds, seconds_without_writes
+from confman_tui.results.thresholds.live import LiveThresholds, downtime_durations
 from confman_tui.settings.workload import OperationKind
 from tests.support import result_samples
 
@@ -62,14 +62,14 @@ class Run:
     ):
         """How each stands after one more."""
         sample = second(self.number, writes, reads, failed, **changes)
-        self.news += self.live.second(sample, outages, elections)
+        self.news += self.live.add_sample(sample, outages, elections)
         self.number += 1
-        return [one.state for one in self.live.standing]
+        return [one.state for one in self.live.current]
 
 
-def test_nothing_is_judged_before_there_is_something_to_judge():
+def test_nothing_is_checked_before_there_is_data():
     run = Run("write.p(99)<50ms", "lost.count==0", "read.rps>1", "failures.rate<1%", "elections.count==0")
-    assert [one.state for one in run.live.standing] == [OPEN] * 5
+    assert [one.state for one in run.live.current] == [OPEN] * 5
     assert run.second() == [OPEN, OPEN, OPEN, OPEN, HELD]
     assert run.second([10_000]) == [HELD, OPEN, OPEN, HELD, HELD]
     assert run.second([10_000], reads=[1] * 9) == [HELD, OPEN, HELD, HELD, HELD]
@@ -78,7 +78,7 @@ def test_nothing_is_judged_before_there_is_something_to_judge():
 def test_the_first_seconds_do_not_break_what_can_recover():
     run = Run("write.p(99)<50ms abort", "write.max<50ms")
     assert run.second([90_000]) == [OPEN, BROKEN]
-    assert run.live.standing[0].value == 90_000
+    assert run.live.current[0].value == 90_000
     assert run.live.abort() is None
     assert run.second([10_000] * 99) == [HELD, BROKEN]
 
@@ -105,7 +105,7 @@ def test_a_window_is_judged_when_it_is_full_and_each_second_anew():
     assert run.second([10_000] * 9) == [BROKEN]
     assert run.news[0].value == 90_000
     assert run.second([10_000] * 9) == [BROKEN], "one full window broke it"
-    [standing] = run.live.standing
+    [standing] = run.live.current
     assert standing.value == 90_000
     assert standing.why == "now 10 ms, in 1 of 2 windows, first after 3 s"
     [ended] = run.live.final(result_samples.result())
@@ -157,7 +157,7 @@ def test_a_windows_figures_are_exact(seconds, window_s, percent):
             continue
         window = seconds[number - window_s : number]
         all_writes, all_reads = ([one for pair in window for one in pair[kind]] for kind in (0, 1))
-        values = [one.value for one in run.live.standing]
+        values = [one.value for one in run.live.current]
         for at, held in enumerate((all_writes, all_reads, [*all_writes, *all_reads])):
             exact = [percentile(held, percent), max(held), min(held), sum(held) / len(held)] if held else [None] * 4
             assert values[4 * at : 4 * at + 4] == [None if one is None else pytest.approx(one) for one in exact]
@@ -167,7 +167,7 @@ def test_over_the_run_reads_and_writes_stand_apart():
     run = Run("write.p(99)>0", "read.p(99)>0", "read.avg>0", "requests.min>0")
     for _ in range(3):
         run.second([1000, 1000], [100, 200])
-    assert [one.value for one in run.live.standing] == [1000, 200, 150, 100]
+    assert [one.value for one in run.live.current] == [1000, 200, 150, 100]
 
 
 def test_abort_ends_the_run_once_and_stays_broken():
@@ -193,13 +193,13 @@ def test_elections_and_outages_as_they_come():
     assert run.second([1], outages=[0.9], elections=[stalled]) == [HELD, HELD, HELD, OPEN]
     found = run.second([1], outages=[0.9, 1.62], elections=[stalled, result_samples.election()])
     assert found == [BROKEN, BROKEN, HELD, BROKEN]
-    assert run.live.standing[2].value == pytest.approx(2.52)
+    assert run.live.current[2].value == pytest.approx(2.52)
     outages = tuple(Outage(result_samples.START + 5, length, 0.1) for length in (0.9, 1.62))
     ended = run.live.final(result_samples.result(verification=KEPT, outages=outages))
     assert [one.value for one in ended] == [1, pytest.approx(1.62), pytest.approx(2.52), pytest.approx(1.43)]
 
 
-def test_the_stretches_without_writes_of_a_run():
+def test_downtime_durations_of_a_run():
     began, ended = 100.0, 115.0
     windows = [
         WriteWindow(90.0, 99.0, 0.1),
@@ -207,7 +207,7 @@ def test_the_stretches_without_writes_of_a_run():
         WriteWindow(105.0, 106.5, 0.1),
         WriteWindow(116.0, 118.0, 0.1),
     ]
-    assert seconds_without_writes(windows, None, began, ended, 120.0) == [1.8, 1.5]
+    assert downtime_durations(windows, None, began, ended, 120.0) == [1.8, 1.5]
     lasts = WriteWindow(114.0, None, 0.25)
-    assert seconds_without_writes(windows[:1], lasts, began, ended, 116.0) == [1.75]
-    assert seconds_without_writes([], replace(lasts, start=116.0), began, ended, 120.0) == []
+    assert downtime_durations(windows[:1], lasts, began, ended, 116.0) == [1.75]
+    assert downtime_durations([], replace(lasts, start=116.0), began, ended, 120.0) == []

@@ -9,7 +9,7 @@ import pytest
 
 from confman_tui.session.event_log.event_codec import EVENT_TYPES, EventCodec, EventLineError, UnknownEventError
 from confman_tui.session.events import Event, Level, NoticeGiven, SampleRecorded
-from confman_tui.tui.charts.latency_classes import LatencyClasses
+from confman_tui.tui.charts.latency_classes import LatencyBuckets
 from tests.support.any_value import AnyValue
 from tests.support.screen_story import START, drill, election_run, sample, saturated_run, stall
 
@@ -42,7 +42,7 @@ def test_every_event_is_known():
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("kind", get_args(Event), ids=lambda kind: kind.__name__)
-def test_every_event_comes_back(kind):
+def test_every_event_round_trips(kind):
     """Whatever its fields hold; an event or a field whose type the codec does not know fails here."""
     for seed in range(25):
         event = AnyValue(seed).of(kind)
@@ -51,7 +51,7 @@ def test_every_event_comes_back(kind):
         assert same(event, read)
 
 
-def test_the_stories_come_back():
+def test_recorded_event_sequences_round_trip():
     events = [event for _, event in (*election_run(START), *saturated_run(START), *stall(START))]
     for event in (*events, *drill(START, 4)):
         assert same(event, back(event))
@@ -61,12 +61,12 @@ def test_the_latencies_of_a_second_give_the_same_histogram():
     whole = sample(START, 900)
     read = back(SampleRecorded("write-10u", whole, None, 6))
     assert isinstance(read, SampleRecorded)
-    assert LatencyClasses(read.sample.latencies).classes == LatencyClasses(whole.latencies).classes
+    assert LatencyBuckets(read.sample.latencies).buckets == LatencyBuckets(whole.latencies).buckets
     assert len(read.sample.latencies) < len(whole.latencies)
     assert all(isinstance(key, int) for key in read.sample.latencies)
 
 
-def test_half_a_character_from_a_node_is_replaced():
+def test_lone_surrogates_are_replaced():
     event = NoticeGiven(Level.WARNING, "node said \ud800!", START)
     assert back(event) == replace(event, text="node said ?!")
 

@@ -48,7 +48,7 @@ def test_written_data_is_read_back(tmp_path):
     reader = EventsReader(write(tmp_path / "events.ndjson.gz"))
     assert list(reader) == STORY
     assert list(reader) == STORY, "and again"
-    assert (reader.started, reader.version, reader.newer, reader.remark) == (START, 1, False, "")
+    assert (reader.started, reader.version, reader.has_newer_format, reader.remark) == (START, 1, False, "")
 
 
 def test_gzip_reads_it_too_a_line_an_event(tmp_path):
@@ -100,8 +100,8 @@ def test_a_file_that_is_cut_off_is_read_so_far(tmp_path, share):
 
 
 def test_damage_costs_the_rest_of_its_member_and_is_counted(tmp_path, monkeypatch):
-    monkeypatch.setattr(event_file, "MEMBER_FLUSHES", 1)
-    monkeypatch.setattr(event_file, "FLUSH_S", 0.02)
+    monkeypatch.setattr(event_file, "FLUSHES_PER_GZIP_MEMBER", 1)
+    monkeypatch.setattr(event_file, "FLUSH_INTERVAL_S", 0.02)
     path = tmp_path / "events.ndjson.gz"
     writer = EventsWriter(path)
 
@@ -156,7 +156,7 @@ def test_a_newer_version_is_reported_and_read_as_far_as_possible(tmp_path):
     path = tmp_path / "events.ndjson.gz"
     path.write_bytes(packed([EventCodec().encode(*notice(0))], b'{"confman_tui_events":2,"started":5,"colour":1}'))
     reader = EventsReader(path)
-    assert reader.newer
+    assert reader.has_newer_format
     assert "newer version (2; this program reads 1)" in reader.remark
     assert list(reader) == [notice(0)]
 
@@ -177,22 +177,22 @@ def test_a_missing_file_and_a_huge_one_are_named(tmp_path, monkeypatch):
     with pytest.raises(ResultsError, match=r"gone\.gz is missing"):
         EventsReader(tmp_path / "gone.gz")
     path = write(tmp_path / "events.ndjson.gz")
-    monkeypatch.setattr(event_lines, "MOST_FILE_BYTES", 100)
+    monkeypatch.setattr(event_lines, "MAX_FILE_BYTES", 100)
     with pytest.raises(ResultsError, match="is larger than"):
         EventsReader(path)
 
 
-def test_a_bomb_is_cut(tmp_path, monkeypatch):
+def test_a_decompression_bomb_is_truncated(tmp_path, monkeypatch):
     """Neither endless lines nor endless data fill the memory."""
-    monkeypatch.setattr(event_lines, "MOST_LINE_BYTES", 10_000)
-    monkeypatch.setattr(event_lines, "MOST_PLAIN_BYTES", 8_000_000)
+    monkeypatch.setattr(event_lines, "MAX_LINE_BYTES", 10_000)
+    monkeypatch.setattr(event_lines, "MAX_UNPACKED_BYTES", 8_000_000)
     good = EventCodec().encode(*notice(0))
     path = tmp_path / "events.ndjson.gz"
     path.write_bytes(packed([good, b" " * 3_000_000, good, b" " * 20_000_000, good]))
     reader = EventsReader(path)
     assert [event for _, event in reader] == [notice(0)[1], notice(0)[1]]
     assert reader.damaged == 1
-    assert reader.cut
+    assert reader.over_read_limit
     assert "the read" in reader.remark
 
 

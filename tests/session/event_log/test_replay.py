@@ -11,7 +11,7 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.session.commands import SessionCommands
-from confman_tui.session.event_log.replay import REFUSED, SPEEDS, RecordedEvents, ReplayClock, ReplaySession
+from confman_tui.session.event_log.replay import REFUSAL_TEXT, SPEEDS, RecordedEvents, ReplayClock, ReplaySession
 from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.settings.volume import Volume
 from tests.support.event_files import record
@@ -39,7 +39,7 @@ def test_the_recording_begins_with_its_run(tmp_path):
     assert recording.count_until(recording.start) == 2
 
 
-def test_a_recording_without_an_event_is_none(tmp_path):
+def test_a_recording_without_events_is_rejected(tmp_path):
     with pytest.raises(ResultsError, match="holds no event"):
         RecordedEvents(record(tmp_path, []))
 
@@ -70,7 +70,7 @@ def test_events_are_due_when_the_clock_reaches_them(tmp_path):
     assert list(session.due()) == []
 
 
-def test_seeking_skips_or_gives_again(tmp_path):
+def test_seeking_skips_or_repeats_events(tmp_path):
     session, clock, _ = session_of(record(tmp_path, STORY))
     before = session.seek(START + 50)
     assert before == sum(at <= START + 50 for at, _ in STORY)
@@ -135,11 +135,11 @@ def test_every_command_is_refused_by_a_notice(tmp_path):
     for name in sorted(commands - _QUIET):
         said.clear()
         getattr(session, name)(*_ARGUMENTS.get(name, ()))
-        assert [event.text for event in said if isinstance(event, NoticeGiven)] == [REFUSED], name
+        assert [event.text for event in said if isinstance(event, NoticeGiven)] == [REFUSAL_TEXT], name
     with pytest.raises(FaultRefusedError, match="This is a replay"):
         session.preview_fault(FaultKind.KILL, "http://127.0.0.1:6100")
     said.clear()
     session.quit()
     assert session.join(0.0)
-    assert session.leave_behind() == ""
+    assert session.leftover_data_text() == ""
     assert said == []

@@ -11,10 +11,10 @@ import psutil
 import pytest
 
 from confman_tui.faults.local_nodes import local_nodes, processes_of
-from confman_tui.load.cpu_wait import waited_s
+from confman_tui.load.cpu_wait import run_queue_wait_s
 from confman_tui.session.events import Event, GeneratorWatched
 from confman_tui.session.monitors import cpu_monitor
-from confman_tui.session.monitors.cpu_monitor import LEAST_SEARCH_S, CpuMeter, GeneratorWatch
+from confman_tui.session.monitors.cpu_monitor import MIN_NODE_SEARCH_INTERVAL_S, CpuMeter, GeneratorMonitor
 from tests.support.waiting import DEADLINE_S, wait_for
 
 BURN = "import sys\nprint('burning', flush=True)\nwhile True: pass"
@@ -75,7 +75,7 @@ def burn(seconds):
         pass
 
 
-def test_a_process_and_its_children_are_one_figure():
+def test_cpu_of_a_process_includes_its_children():
     with child(BURN) as (process, _):
         measure = meter()
 
@@ -124,7 +124,7 @@ def test_an_external_node_is_found_by_its_port_and_again_under_another_pid():
         clock.ahead += 1
         assert measure.read().nodes == {}
     with child(LISTEN, port, "busy") as (second, _):
-        clock.ahead += LEAST_SEARCH_S
+        clock.ahead += MIN_NODE_SEARCH_INTERVAL_S
         measure.read()
         begun = clock(), _cpu(second.pid)
         wait_for(lambda: _cpu(second.pid) >= begun[1] + 0.1, "it burns")
@@ -174,11 +174,11 @@ def test_waiting_for_a_core_is_that_of_the_loads_thread():
     watched = threads[0].native_id
     assert watched is not None
     try:
-        before = waited_s(watched)
+        before = run_queue_wait_s(watched)
         measure = meter(load_thread=lambda: watched)
         assert measure.read().load_wait is None
         burn(0.1)
-        reading, after = measure.read(), waited_s(watched)
+        reading, after = measure.read(), run_queue_wait_s(watched)
     finally:
         end.set()
         for thread in threads:
@@ -208,12 +208,12 @@ async def watched(watch, events, count):
     return [event for event in events if isinstance(event, GeneratorWatched)]
 
 
-async def test_a_reading_comes_a_second_and_knows_the_lags():
+async def test_one_reading_per_second_includes_the_lags():
     events: list[Event] = []
     lags = [0.007, 0.003]
-    watch = GeneratorWatch(meter(), lambda: lags.pop() if lags else 0.0, events.append)
+    watch = GeneratorMonitor(meter(), lambda: lags.pop() if lags else 0.0, events.append)
     watch.start()
-    watch.note_screen_lag(0.012)
+    watch.report_tui_lag(0.012)
     try:
         first, second = (await watched(watch, events, 2))[:2]
     finally:
@@ -228,7 +228,7 @@ async def test_a_reading_comes_a_second_and_knows_the_lags():
 async def test_a_run_begins_with_a_reading_of_its_own_and_sets_the_pace():
     """What was used before the run does not count for its first second."""
     events: list[Event] = []
-    watch = GeneratorWatch(meter(), lambda: 0.0, events.append, clock=time.monotonic)
+    watch = GeneratorMonitor(meter(), lambda: 0.0, events.append, clock=time.monotonic)
     watch.start()
     try:
         (first,) = await watched(watch, events, 1)
@@ -244,25 +244,25 @@ async def test_a_run_begins_with_a_reading_of_its_own_and_sets_the_pace():
     assert second.sample.at > first.sample.at
 
 
-async def test_a_screen_that_hangs_is_late_though_it_notes_nothing():
+async def test_a_hung_tui_counts_as_lag():
     now = [1000.0]
-    watch = GeneratorWatch(meter(), lambda: 0.0, lambda event: None, clock=lambda: now[0])
-    assert watch._screen_lag(now[0]) is None, "there is no screen"
-    watch.note_screen_lag(0.002)
+    watch = GeneratorMonitor(meter(), lambda: 0.0, lambda event: None, clock=lambda: now[0])
+    assert watch._tui_lag_s(now[0]) is None, "there is no screen"
+    watch.report_tui_lag(0.002)
     now[0] += 1.0
-    assert watch._screen_lag(now[0]) == 0.002
+    assert watch._tui_lag_s(now[0]) == 0.002
     now[0] += 4.0
-    assert watch._screen_lag(now[0]) == 3.5
+    assert watch._tui_lag_s(now[0]) == 3.5
 
 
 async def test_the_nodes_processes_are_found_before_a_run_begins(monkeypatch):
-    monkeypatch.setattr(cpu_monitor, "PREPARE_S", DEADLINE_S)
+    monkeypatch.setattr(cpu_monitor, "SEARCH_TIMEOUT_S", DEADLINE_S)
     monkeypatch.setattr(cpu_monitor, "PERIOD_S", 3600.0)
     answering = []
     with child(LISTEN, "0", "idle") as (_, port):
         node = f"http://127.0.0.1:{port}"
         measure = CpuMeter([node], own_pids=None, answering=lambda: answering)
-        watch = GeneratorWatch(measure, lambda: 0.0, lambda event: None)
+        watch = GeneratorMonitor(measure, lambda: 0.0, lambda event: None)
         watch.start()
         try:
             await watch.prepare_run()

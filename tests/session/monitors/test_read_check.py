@@ -8,12 +8,12 @@ import pytest
 from msgspec import structs
 
 from confman_tui.checks.reads.finding import check_reads, reads_finding
-from confman_tui.checks.reads.judgement import Promise, ReadsVerdict
+from confman_tui.checks.reads.judgement import ReadGuarantee, ReadsVerdict
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
-from confman_tui.core.errors import EXIT_UNEXPLAINED_READ
+from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.results.files.reads_files import write_reads
@@ -52,7 +52,7 @@ class Registers:
     async def stop_registers(self):
         self.stopped += 1
 
-    def drop_registers(self):
+    def stop_registers_nowait(self):
         self.stopped += 1
 
 
@@ -96,7 +96,7 @@ async def test_reads_are_checked_in_drills_and_where_it_is_asked_for(flags, scen
     assert events == []
 
 
-async def test_a_stale_read_is_shown_at_once_and_judged_at_the_end():
+async def test_a_stale_read_is_shown_at_once_and_checked_at_the_end():
     fault = Fault(FaultKind.PAUSE, A, 2.2)
     check, registers, events = check_of({"check-reads": "strict"}, (fault,))
     check.begin("write-10u")
@@ -166,14 +166,14 @@ UNEXPLAINED = ReadsVerdict(
 @pytest.mark.parametrize(
     ("verdict", "strict", "code"),
     [
-        (UNEXPLAINED, True, EXIT_UNEXPLAINED_READ),
+        (UNEXPLAINED, True, EXIT_NOT_LINEARIZABLE),
         (UNEXPLAINED, False, 0),
         (ReadsVerdict(reads=100, registers=1, linearizable=True), True, 0),
         (ReadsVerdict(reads=5, registers=1, note="too few"), True, 0),
-        (ReadsVerdict(reads=100, registers=1, linearizable=True, wrong=1), True, EXIT_UNEXPLAINED_READ),
+        (ReadsVerdict(reads=100, registers=1, linearizable=True, wrong=1), True, EXIT_NOT_LINEARIZABLE),
     ],
 )
-def test_only_strict_makes_a_read_that_no_order_explains_a_failure(verdict, strict, code):
+def test_non_linearizable_reads_fail_only_in_strict_mode(verdict, strict, code):
     reasons = ExitReasons()
     reasons.take(ScenarioEnded(result_samples.result(reads_verdict=verdict, strict_reads=strict)))
     assert reasons.code == code
@@ -202,7 +202,7 @@ async def test_each_broken_read_has_a_row(tmp_path):
     heading, row = path.read_text().splitlines()
     cells = dict(zip(heading.split(","), row.split(","), strict=True))
     assert (cells["node"], cells["value"], cells["newest"], cells["ready"]) == (B, "1", "2", "0")
-    assert cells["broke"] == f"{Promise.FRESH}; {Promise.MONOTONIC}"
+    assert cells["broke"] == f"{ReadGuarantee.FRESH}; {ReadGuarantee.MONOTONIC}"
     assert float(cells["age_s"]) == pytest.approx(0.95)
     assert write_reads(tmp_path, "small", "write-10u", None) is None
     assert not path.exists(), "it would contradict a run whose reads were not checked"

@@ -6,11 +6,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.load.generator_use import GeneratorUse, Used
+from confman_tui.load.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
-from confman_tui.results.model import Series, SeriesKind, SeriesPoint
-from confman_tui.results.thresholds.evaluation import final
+from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
+from confman_tui.results.thresholds.evaluation import check_final
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.objective import Objective
 from confman_tui.results.verdict import verdict_of
@@ -50,16 +50,16 @@ def test_it_backs_off_after_an_election(limit):
 def test_a_limit_that_is_not_the_clusters_gives_at_least():
     assert "at least 400 writes/s" in search(lambda rate, _: SUSTAINED if rate <= 400 else GENERATOR).sentence
     mixed = (Trial(100, SUSTAINED), Trial(104, OVERLOADED), Trial(104, GENERATOR))
-    assert Capacity("", "", mixed).at_least
+    assert Capacity("", "", mixed).is_lower_bound
     capped = search(lambda *_: SUSTAINED, ceiling=300)
     assert [trial.rate for trial in capped.trials] == [100, 200, 300, 300]
-    assert capped.at_least
+    assert capped.is_lower_bound
 
 
 def trial_result(outcome=None, **changes):
     outcome = result_samples.outcome(**{"failures": 0, "requests": 1320, **(outcome or {})})
     result = result_samples.result(**{"outcome": outcome, "rate": 88.0, "elections": (), **changes})
-    return replace(result, thresholds=tuple(final(one, result) for one in OBJECTIVE.thresholds))
+    return replace(result, thresholds=tuple(check_final(one, result) for one in OBJECTIVE.thresholds))
 
 
 @pytest.mark.parametrize(
@@ -71,14 +71,19 @@ def trial_result(outcome=None, **changes):
         ({"p50_us": 900_000}, {"duration_s": 16.8}, OVERLOADED, "piled up"),
         ({}, {"duration_s": 16.8}, SUSTAINED, ""),
         ({"not_started": 300}, {"generator_bound": GeneratorBound(5, "", "")}, GENERATOR, "--workers"),
-        ({"p99_us": 6_000_000}, {"generator": GeneratorUse({"engine_wait": Used(0.3, 0.5)})}, GENERATOR, "--workers"),
+        (
+            {"p99_us": 6_000_000},
+            {"generator": GeneratorUse({"engine_wait": MeanAndMax(0.3, 0.5)})},
+            GENERATOR,
+            "--workers",
+        ),
         ({"not_started": 300}, {"users": 2}, GENERATOR, "--users"),
         ({}, {"elections": (result_samples.election(fault=None),)}, ELECTION, ""),
         ({"stopped_early": True}, {}, VOID, ""),
     ],
 )
 def test_the_outcome_of_a_trial(outcome, changes, expected, reason):
-    trial = OBJECTIVE.trial(trial_result(outcome, **changes), 15.0, 0.03)
+    trial = OBJECTIVE.classify_trial(trial_result(outcome, **changes), 15.0, 0.03)
     assert trial.outcome is expected
     assert reason in trial.reason
 
@@ -86,7 +91,7 @@ def test_the_outcome_of_a_trial(outcome, changes, expected, reason):
 def test_failed_trials_are_expected_but_no_capacity_or_too_little_fails():
     def exit_code(found):
         points = (SeriesPoint(88, (trial_result({"p99_us": 6_000_000}),)),)
-        series = Series(SeriesKind.CAPACITY, ("write-10u",), "small", 15.0, (88,), points, capacity=found)
+        series = RunSeries(SeriesKind.CAPACITY, ("write-10u",), "small", 15.0, (88,), points, capacity=found)
         return verdict_of(series).exit_code
 
     found = search(lambda rate, _: SUSTAINED if rate <= 88 else OVERLOADED)
@@ -100,5 +105,5 @@ def test_failed_trials_are_expected_but_no_capacity_or_too_little_fails():
 def test_a_search_that_is_stopped_before_any_rate_held_is_inconclusive(outcome):
     found = Capacity("p99 < 50 ms", "writes/s", (Trial(100, outcome, "why"),), cut_short="the search was stopped")
     points = (SeriesPoint(100, (result_samples.result(),)),)
-    series = Series(SeriesKind.CAPACITY, ("write-10u",), "small", 2.0, (100,), points, stopped_early=True)
+    series = RunSeries(SeriesKind.CAPACITY, ("write-10u",), "small", 2.0, (100,), points, stopped_early=True)
     assert str(verdict_of(replace(series, capacity=found))) == "inconclusive: no rate sustained"

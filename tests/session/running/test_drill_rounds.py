@@ -28,7 +28,7 @@ async def warmed(host):
 
 
 @pytest.mark.parametrize("kind", [FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, FaultKind.MUTE])
-async def test_rounds_are_measured_and_judged(kind):
+async def test_rounds_are_measured_and_checked(kind):
     host = await warmed(SimulatedHost(outage_s=1.0))
     ended = await run_rounds(host, replace(PLAN, kind=kind))
     assert ended.rounds == tuple(host.rounds)
@@ -55,7 +55,7 @@ async def test_rounds_are_measured_and_judged(kind):
     assert host.down == {}
 
 
-async def test_a_limit_holds_or_is_broken():
+async def test_the_downtime_limit_passes_or_fails():
     host = await warmed(SimulatedHost(outage_s=1.0))
     ended = await run_rounds(host, replace(PLAN, max_unavailable_s=2.0))
     assert (ended.exit_code, "within the limit of 2 s" in ended.verdict) == (0, True)
@@ -84,12 +84,12 @@ async def test_a_leader_that_falls_silent_just_before_the_fault_is_waited_for():
     host = await warmed(SimulatedHost())
 
     async def silent(reason):
-        del host.watch_closely
+        del host.start_fast_polling
         host.down[NODES[0]] = FaultKind.PAUSE
         await host.sleep(1.0)
         host.due.append((host.clock + 0.1, host.down.clear))
 
-    host.watch_closely = silent
+    host.start_fast_polling = silent
     ended = await run_rounds(host, replace(PLAN, rounds=2))
     assert [round_.judged for round_ in ended.rounds] == [True, True]
 
@@ -106,7 +106,7 @@ async def test_a_node_that_never_comes_back_ends_the_drill():
 
 
 @pytest.mark.parametrize("kind", [FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE])
-async def test_a_round_says_how_long_the_nodes_return_took(kind):
+async def test_a_round_reports_the_recovery_time(kind):
     host = await warmed(SimulatedHost(return_s=0.5))
     host.not_ready[NODES[0]] = 2.5
     ended = await run_rounds(host, replace(PLAN, kind=kind, rounds=2))
@@ -264,7 +264,7 @@ async def test_the_node_is_brought_back_after_any_error(after):
 
 
 @pytest.mark.parametrize(("outage", "every", "judged"), [(1.0, 0.2, True), (1.0, 0.9, False), (4.0, 1.4, False)])
-async def test_with_too_few_writes_in_the_outage_it_is_not_judged(outage, every, judged):
+async def test_a_round_with_too_few_writes_is_inconclusive(outage, every, judged):
     """The users write often enough before, and hang in the outage."""
 
     class Hanging(SimulatedHost):
@@ -332,10 +332,10 @@ async def test_a_rolling_restart_halts_when_a_member_does_not_return(trouble):
     host.comes_back = trouble != "down"
     host.not_ready[NODES[1]] = 1e9 * (trouble == "not ready")
     if trouble == "stale":
-        host._read = lambda node, leader: host.returns.operation(
+        host._read = lambda node, leader: host.returns.on_operation(
             register_read("register", node, node, host.clock, host.clock, WriteOutcome.ACKNOWLEDGED, 0)
         )
-        host.return_of = host.returns.so_far
+        host.recovery_after = host.returns.so_far
     ended = await run_rounds(host, ROLLING)
     assert (str(verdict_of(ended)), len(host.faults)) == ("failed: node did not come back", 1)
     assert ended.verdict.startswith("0 of 3 members restarted")

@@ -6,7 +6,7 @@ from confman_tui.core import errors
 from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import DrillEnded
-from confman_tui.session.running.drill import with_load
+from confman_tui.session.running.drill import with_load_verdict
 from tests.support import result_samples
 
 
@@ -25,6 +25,6 @@ def test_a_drill_says_it_in_its_verdict(code, strict, expected, state):
     before = (errors.ExitReason(code, "drill: something"),) if code else ()
     ended = DrillEnded((), None, "5 rounds, nothing lost", before)
     load = result_samples.result(verification=None, generator_bound=bound, strict=strict)
-    judged = with_load(ended, load)
+    judged = with_load_verdict(ended, load)
     assert (judged.exit_code, verdict_of(judged).state) == (expected, state)
     assert judged.verdict == ("5 rounds, nothing lost; the generator was the limit: event-loop lag up to 45 ms")

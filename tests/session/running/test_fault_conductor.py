@@ -7,11 +7,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.elections import ElectionCause, FaultKind
-from confman_tui.history.finding import Status
+from confman_tui.history.finding import FindingStatus
 from confman_tui.session.events import FaultCaused
 from confman_tui.session.running.fault_conductor import FaultConductor
 from confman_tui.session.saving.run_faults import RunFaults
-from confman_tui.settings.fault_means import COMMANDED, FaultMeans
+from confman_tui.settings.fault_means import FAULT_CMD_KINDS, FaultMeans
 from confman_tui.settings.fault_schedule import parse
 from tests.support.simulation import NODES, Command, SimulatedHost
 
@@ -20,8 +20,8 @@ FAILS, IDLE, QUICK = Command(0.1, None, "ended with code 1"), Command(0.1, None)
 
 
 def commanded(**commands):
-    host = SimulatedHost(wait_s=5.0, means=FaultMeans(commands=dict.fromkeys(COMMANDED, "do {fault} {port}")))
-    host.commands = dict.fromkeys(COMMANDED, QUICK) | {FaultKind(kind): how for kind, how in commands.items()}
+    host = SimulatedHost(wait_s=5.0, means=FaultMeans(commands=dict.fromkeys(FAULT_CMD_KINDS, "do {fault} {port}")))
+    host.commands = dict.fromkeys(FAULT_CMD_KINDS, QUICK) | {FaultKind(kind): how for kind, how in commands.items()}
     return host
 
 
@@ -67,7 +67,7 @@ def test_each_step_starts_at_its_offset_and_is_undone_in_time():
     ]
     assert [one.planned_s for one in records] == [0.5, 2.5, 10.0, 12.0, 13.0, 18.0]
     assert [(one.amount, one.confirmed_by) for one in records[:3:2]] == [(0.15, "program"), (None, "polls")]
-    assert (finding.status, finding.summary) == (Status.PASSED, "3 of 3 took effect, 3 recovered")
+    assert (finding.status, finding.summary) == (FindingStatus.PASSED, "3 of 3 took effect, 3 recovered")
 
 
 def test_a_schedule_that_asks_for_the_loss_of_the_quorum_gets_it():
@@ -77,7 +77,7 @@ def test_a_schedule_that_asks_for_the_loss_of_the_quorum_gets_it():
         *((1.0, "pause", A), (1.0, "pause", B), (3.0, "resume", A), (3.0, "resume", B)),
         *((5.0, "kill", B), (6.0, "mute", C), (7.0, "heal", C), (8.0, "restart", B)),
     ]
-    assert finding.status is Status.PASSED
+    assert finding.status is FindingStatus.PASSED
 
 
 def test_only_the_schedules_own_faults_are_undone_at_the_end():
@@ -116,7 +116,7 @@ def test_a_step_waits_for_the_previous_node_to_recover():
     host = SimulatedHost(return_s=3.0)
     finding, (first, _, second, _) = conducted("kill node:2 @1s for 1s; kill node:3 @2s for 1s", host)
     assert 5.0 <= first.recovered_s <= second.offset_s < 5.3
-    assert (finding.status, host.most_down) == (Status.PASSED, 1)
+    assert (finding.status, host.most_down) == (FindingStatus.PASSED, 1)
 
 
 @pytest.mark.parametrize(
@@ -129,7 +129,7 @@ def test_a_slow_kill_lasts_from_its_effect_and_explains_its_election(kill):
     assert undo.offset_s == pytest.approx(fault.effect_s + 2, abs=0.05)
     assert [one.cause for one in host.elections] == [ElectionCause.INJECTED]
     assert host.node_returns[-1].away_s == pytest.approx(2.0, abs=0.05)
-    assert finding.status is Status.PASSED
+    assert finding.status is FindingStatus.PASSED
 
 
 def test_a_kill_that_strikes_after_the_load_is_undone_and_inconclusive():
@@ -151,7 +151,7 @@ def test_a_fault_without_an_effect_is_inconclusive(kind, command):
 
 def test_a_pause_shorter_than_a_poll_is_confirmed_by_its_command():
     finding, (fault, _) = conducted("pause follower @1s for 40ms", commanded(pause=IDLE))
-    assert (finding.status, fault.confirmed_by) == (Status.PASSED, "command")
+    assert (finding.status, fault.confirmed_by) == (FindingStatus.PASSED, "command")
 
 
 def test_an_early_return_is_reported_and_the_node_is_not_started_twice():
@@ -204,20 +204,20 @@ def test_another_node_that_crashes_is_not_blamed_on_the_fault():
     faults = RunFaults(host.tracker.injector)
     host.due.append((1010.0, lambda: host.apply(FaultKind.KILL, C)))
     finding, _ = conducted("kill node:2 @1s for 1s", host)
-    assert (finding.status, faults.other_nodes_down()) == (Status.PASSED, [C])
+    assert (finding.status, faults.other_nodes_down()) == (FindingStatus.PASSED, [C])
 
 
 def test_an_outage_that_was_not_asked_for_is_cut_short_and_halts_the_schedule():
     finding, records = conducted("kill leader @1s for 30s; pause leader @35s for 1s", SimulatedHost(20.0), 40.0)
     assert timeline(records) == [(1.0, "kill", A), (pytest.approx(16.0, abs=0.3), "restart", A)]
-    assert (finding.status, finding.exit_code, finding.brief) == (Status.FAILED, 4, "no leader after the fault")
+    assert (finding.status, finding.exit_code, finding.brief) == (FindingStatus.FAILED, 4, "no leader after the fault")
 
 
 @pytest.mark.parametrize("schedule", ["kill majority @1s for 30s", "kill node:1 @1s for 30s; kill node:2 @3s for 28s"])
 def test_an_outage_that_was_asked_for_lasts_as_long_as_planned(schedule):
     finding, records = conducted(schedule, SimulatedHost(), 40.0)
     assert [at for at, kind, _ in timeline(records) if kind == "restart"] == [31.0, 31.0]
-    assert finding.status is Status.PASSED
+    assert finding.status is FindingStatus.PASSED
 
 
 def test_a_leader_under_which_no_write_succeeds_does_not_count():

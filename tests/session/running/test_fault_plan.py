@@ -7,9 +7,9 @@ from collections.abc import Sequence
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.session.running.fault_plan import check_faults, faults_of_run, schedule_words
+from confman_tui.session.running.fault_plan import check_faults, faults_of_run, schedule_text
 from confman_tui.settings import resolve
-from confman_tui.settings.fault_schedule import written
+from confman_tui.settings.fault_schedule import format_schedule
 
 Given = dict[str, str | bool | Sequence[str]]
 HEADLESS: Given = {"headless": True, "demo": True, "scenario": ("write-10u",)}
@@ -47,5 +47,7 @@ def test_random_faults_fit_the_run_and_are_shown_with_their_seed():
     drawn = faults_of_run(settings, nodes=3, demo=True, ends_s=15.0)
     assert drawn == faults_of_run(settings, nodes=3, demo=True, ends_s=15.0)
     assert len(drawn) == 3
-    assert schedule_words(settings, drawn) == (f"faults of this run: {written(drawn)} (--faults random:3 --seed 7)")
+    assert schedule_text(settings, drawn) == (
+        f"faults of this run: {format_schedule(drawn)} (--faults random:3 --seed 7)"
+    )
     assert faults_of_run(settings, nodes=3, demo=True, ends_s=None) == ()

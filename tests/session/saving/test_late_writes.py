@@ -7,7 +7,7 @@ import json
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.core.errors import EXIT_LOST, EXIT_UNJUDGED
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_LOST
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.session.events import (
     LateWritesFound,
@@ -42,7 +42,7 @@ class Refuses:
         assert isinstance(trio, Whole)
         self.refused.append(((namespace, key), value))
         if self._hide:
-            trio.hide(namespace, key, value)
+            trio.redact(namespace, key, value)
         else:
             trio.lose(namespace, key, 0, 1, 2)
         return "refuse"
@@ -61,7 +61,7 @@ async def test_refused_writes_are_read_once_more_before_their_data_is_removed(tm
             at = recorded.events.index(found)
             verified = [n for n, event in enumerate(recorded.events) if isinstance(event, VerificationEnded)]
             assert verified[0] < at < verified[1]
-            await session.read_late()
+            await session.check_late_writes()
         finally:
             await session.close()
     ((place, _),) = rule.refused
@@ -92,7 +92,7 @@ async def test_the_end_waits_as_long_as_was_asked_for_unless_the_program_is_to_e
         try:
             await session.open()
             await run_series(session, ["write-1u"])
-            waits = asyncio.create_task(session.read_late())
+            waits = asyncio.create_task(session.check_late_writes())
             await recorded.until(
                 lambda: any("late effects of rejected writes" in event.detail for event in recorded.of(PhaseChanged))
             )
@@ -126,8 +126,8 @@ async def test_the_writes_of_an_interrupted_run_are_not_judged(tmp_path):
     verified = result.verification
     assert verified is not None
     assert verified.acknowledged > 0
-    assert (verified.checked, verified.unread, verified.missed) == (0, len_of(verified), True)
-    assert session.exit_reasons.code == EXIT_UNJUDGED
+    assert (verified.checked, verified.unread, verified.inconclusive) == (0, len_of(verified), True)
+    assert session.exit_reasons.code == EXIT_INCONCLUSIVE
     (line,) = session.exit_reasons.lines()
     assert line.startswith("exit code 11: write-1u: acknowledged writes could not be checked: ")
 

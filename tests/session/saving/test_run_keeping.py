@@ -11,7 +11,7 @@ from hdrh.log import HistogramLogReader
 from confman_tui.cli import make_demo
 from confman_tui.core.errors import EXIT_UNWRITTEN
 from confman_tui.load.engine import EngineClosedError
-from confman_tui.load.histogram import DIGITS, HIGHEST_US, LOWEST_US
+from confman_tui.load.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
 from confman_tui.results.store.run_folder import RUNS
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.session.event_log.event_reader import EventsReader
@@ -19,7 +19,7 @@ from confman_tui.session.event_log.recording import EVENTS
 from confman_tui.session.events import NoticeGiven, SampleRecorded, ScenarioEnded, ScenarioStarted
 from confman_tui.session.running import changes
 from confman_tui.session.running.series import run_series, run_sweep
-from confman_tui.session.saving.run_manifest import planned
+from confman_tui.session.saving.run_manifest import manifest_fields_of_plan
 from confman_tui.session.session import Session
 from tests.support.kept_files import contents
 from tests.support.keys import ADMIN
@@ -51,7 +51,7 @@ def store_in(home):
 
 def logged(run, kind):
     """How many latencies the log of reads or writes holds, over all seconds."""
-    reader = HistogramLogReader(str(run.path(kind)), HdrHistogram(LOWEST_US, HIGHEST_US, DIGITS))
+    reader = HistogramLogReader(str(run.path(kind)), HdrHistogram(LOWEST_US, HIGHEST_US, SIGNIFICANT_DIGITS))
     total = 0
     while (histogram := reader.get_next_interval_histogram()) is not None:
         total += histogram.total_count
@@ -63,11 +63,11 @@ def logged(run, kind):
 def test_a_runs_payload_is_what_it_writes_or_else_what_it_reads(write_share, size):
     """The tier large-1mb is read in values of 1 MB, whatever --payload says."""
     run = replace(plan(write_share=write_share, payload=100), seeded_bytes=1_024_000)
-    assert planned(run, 20)["payload_bytes"] == size
+    assert manifest_fields_of_plan(run, 20)["payload_bytes"] == size
 
 
 @pytest.mark.heavy
-async def test_each_of_repeated_runs_is_kept_and_the_latest_stands_at_the_top(tmp_path):
+async def test_each_repeat_is_saved_and_the_latest_is_published(tmp_path):
     flags = (SHORT, ("repeat", "2"), ("label", f"with {ADMIN}"))
     async with opened(tmp_path, *flags) as (session, recorded):
         (result,) = await run_series(session, ["mixed-10u"])
@@ -83,8 +83,8 @@ async def test_each_of_repeated_runs_is_kept_and_the_latest_stands_at_the_top(tm
         assert one.entries_before is not None
         assert one.entries_before >= 100
         assert one.figures.verdict == "ok"
-        assert one.watch is not None
-        assert one.watch.polls is not None
+        assert one.generator_monitor is not None
+        assert one.generator_monitor.polls is not None
         run = store.find(one.id)
         for kind in FILES:
             assert run.path(kind).stat().st_size > 0, kind
@@ -130,12 +130,12 @@ def assert_every_event(run, shown):
 
 
 @pytest.mark.heavy
-async def test_a_series_a_sweep_and_each_of_their_steps_are_kept(tmp_path):
+async def test_series_sweeps_and_their_steps_are_saved(tmp_path):
     async with opened(tmp_path, ("users", "1,2"), ("step", "300ms"), ("warmup", "0")) as (session, _):
         await run_series(session, ["write-1u"])
         (series,) = session.series
         changes.override(session, None, 0.3, None)
-        changes.plan_sweep(session, (110,))
+        changes.set_sweep_sizes(session, (110,))
         await run_sweep(session)
     store = store_in(tmp_path)
     (sweep,) = [one for one in store.runs() if one.kind == "sweep"]
@@ -167,7 +167,7 @@ async def test_a_series_a_sweep_and_each_of_their_steps_are_kept(tmp_path):
 
 
 @pytest.mark.heavy
-async def test_a_run_that_can_not_be_kept_is_reported_at_once_and_still_runs(tmp_path):
+async def test_a_run_that_cannot_be_saved_is_reported_at_once_and_still_runs(tmp_path):
     """Its files stand in the output folder all the same."""
     (tmp_path / "results").mkdir()
     (tmp_path / "results" / RUNS).write_text("somebody's file")
@@ -197,7 +197,7 @@ async def test_a_disk_that_fills_up_in_the_middle_costs_the_run_nothing_else(tmp
             (second,) = [
                 path for path in (tmp_path / "results" / RUNS).iterdir() if path.is_dir() and path.name != earlier.id
             ]
-            second.rename(tmp_path / "away")
+            second.rename_nodes(tmp_path / "away")
             second.write_text("no folder")
 
         recorded.when(lambda event: isinstance(event, SampleRecorded), take_away)

@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.clients.client import ConfmanClient
+from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import EXIT_UNWRITTEN, ClusterError
 from confman_tui.session.events import (
     ClusterChanged,
@@ -48,7 +48,7 @@ async def benchmark(cluster, home):
 
 
 async def namespaces(cluster):
-    client = ConfmanClient(ADMIN, nodes=cluster.urls)
+    client = ClusterClient(ADMIN, nodes=cluster.urls)
     try:
         return {namespace.path for namespace in await client.list_namespaces(cluster.urls[0])}
     finally:
@@ -59,9 +59,9 @@ def cleaning(event):
     return isinstance(event, ProgressMade) and event.activity is Phase.CLEANING
 
 
-async def test_what_others_have_is_told_and_left_alone(cluster, tmp_path):
+async def test_keys_of_other_programs_are_reported_and_left_alone(cluster, tmp_path):
     """Also where a name differs from one of this program's only in case, which Confman ignores."""
-    async with ConfmanClient(ADMIN, nodes=cluster.urls) as client:
+    async with ClusterClient(ADMIN, nodes=cluster.urls) as client:
         for name in ("theirs", "Bench-Small-001"):
             await client.put_namespace(cluster.urls[0], name)
         async with benchmark(cluster, tmp_path) as (session, recorded):
@@ -146,7 +146,7 @@ async def test_a_change_of_tier_that_is_stopped_keeps_what_is_there_ours(cluster
 
 
 async def test_removing_leftovers_that_is_stopped_claims_nothing(cluster, tmp_path):
-    client = ConfmanClient(ADMIN, nodes=cluster.urls)
+    client = ClusterClient(ADMIN, nodes=cluster.urls)
     for number in range(20):
         await client.put_namespace(cluster.urls[0], f"bench-large-{number:03d}", "left")
     await client.aclose()
@@ -206,11 +206,11 @@ async def test_a_run_that_can_not_begin_leaves_the_probe_as_it_was(cluster, tmp_
         with pytest.raises(ClusterError, match="can't begin"):
             await run_series(session, ["read-1u"])
         monkeypatch.undo()
-        assert not session.cluster.monitor.booking
+        assert not session.cluster.monitor.recording_writes
     assert await namespaces(cluster) == set()
 
 
-async def test_a_run_without_a_folder_for_its_files_still_has_figures(cluster, tmp_path):
+async def test_a_run_without_a_folder_still_has_results(cluster, tmp_path):
     async with benchmark(cluster, tmp_path) as (session, _):
         await session.open()
         shutil.rmtree(tmp_path / "results")
@@ -219,7 +219,7 @@ async def test_a_run_without_a_folder_for_its_files_still_has_figures(cluster, t
         (result,) = await run_series(session, ["read-1u"])
         assert result.outcome.reads_ok > 0
         assert session.exit_reasons.code == EXIT_UNWRITTEN
-        assert not session.cluster.monitor.booking
+        assert not session.cluster.monitor.recording_writes
 
 
 async def test_a_cluster_that_was_lost_while_seeding_can_be_tried_again(cluster, tmp_path, monkeypatch):

@@ -21,34 +21,34 @@ from confman_tui.checks.registry import CHECKS, run_checks
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem
 from confman_tui.cluster.states import ClusterView, Fact
-from confman_tui.cluster.watched import Watched
+from confman_tui.cluster.watched import WatchSummary
 from confman_tui.core.errors import ExitReason
 from confman_tui.faults.report import faults_finding
 from confman_tui.history import jepsen
-from confman_tui.history.finding import Finding, Status
+from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import announcement
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.generator_use import GAUGES, GeneratorUse, Used
+from confman_tui.load.generator_use import GAUGES, GeneratorUse, MeanAndMax
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.comparison.document import comparisons_document
-from confman_tui.results.comparison.model import MetricComparison, RunComparison, Verdict
+from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.files.formats import to_json
 from confman_tui.results.files.health_json import health_document
-from confman_tui.results.files.history_file import truncation
+from confman_tui.results.files.history_file import truncation_finding
 from confman_tui.results.files.series_files import save_series, series_document
 from confman_tui.results.files.summary import json_document, save_result
 from confman_tui.results.model import DrillEnded, ScenarioResult, SeriesKind
 from confman_tui.results.offline.commands import run_check
-from confman_tui.results.store.listing import list_runs, shown_as_json
+from confman_tui.results.store.listing import list_runs, run_details_json
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import RunStore, StoredRun
 from confman_tui.results.task_errors import locustfile_finding
-from confman_tui.results.verdict import in_order
+from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.session import events
-from confman_tui.session.target.connection import Connection
+from confman_tui.session.target.connection import ClusterConnection
 from confman_tui.session.watch.watch_lines import last_line, lines_of
 from tests.support import program
 from tests.support.operations import log_of
@@ -77,7 +77,7 @@ def full(kind: Any, /, **changes: Any) -> Any:
     if issubclass(kind, Enum):
         return next(iter(kind))
     if kind is GeneratorUse:
-        changes = {"gauges": dict.fromkeys(GAUGES, full(Used))}
+        changes = {"gauges": dict.fromkeys(GAUGES, full(MeanAndMax))}
     if kind is Finding:
         changes = {"metrics": {}}  # they depend on the check: see `_findings`
     hints = typing.get_type_hints(kind)
@@ -134,7 +134,7 @@ def _results(folder: Path) -> Samples:
     settings = replace(settings_for(folder), user_steps=(1,), rate_steps=(1,), payload_steps=(1,), words=("latest",))
     settings = replace(settings, clean_tier="small")
     monitor, found = SimpleNamespace(view=full(ClusterView)), SimpleNamespace(title="etcd")
-    cluster = Connection.summary(SimpleNamespace(nodes=NODES, monitor=monitor, found=found, insecure=True))
+    cluster = ClusterConnection.summary(SimpleNamespace(nodes=NODES, monitor=monitor, found=found, insecure=True))
     result = full(ScenarioResult, name="write-10u", tier="small")
     result = replace(result, repeats=tuple(replace(result.repeats[0], stopped_early=False) for _ in range(2)))
     save_result(result, settings, cluster)
@@ -146,7 +146,7 @@ def _results(folder: Path) -> Samples:
         save_series(one, settings, cluster)
     yield from _files(folder)
     yield "result", json_document(cluster, "small", [result], ["a problem"], [series_document(one) for one in series])
-    metrics = tuple(full(MetricComparison, verdict=verdict) for verdict in Verdict)
+    metrics = tuple(full(MetricComparison, verdict=verdict) for verdict in ComparisonVerdict)
     yield "compare", comparisons_document([full(RunComparison, metrics=metrics)], ["a problem"])
 
 
@@ -161,7 +161,7 @@ def _saved_runs(folder: Path) -> Samples:
     yield "runs", {**listed, "runs": [to_json(full(Manifest))]}
     for kind, where in (("scenario", damaged), ("scenario", folder), ("drill", folder), ("sweep", folder)):
         manifest = full(Manifest, kind=kind, tier="small", scenario="write-10u" if kind == "scenario" else kind)
-        yield "runs show", json.loads(shown_as_json(StoredRun(manifest, where)))
+        yield "runs show", json.loads(run_details_json(StoredRun(manifest, where)))
 
 
 def _operation(kind: Kind, at: float, revision: int = 2) -> Operation:
@@ -174,7 +174,11 @@ def _findings() -> Samples:
     announced = (announcement(Kind.WATCH_OPEN, 1, 0, every_event=True), announcement(Kind.LEASE_GRANT, 1, 5))
     found = run_checks(RunHistory(log_of(*announced, *watches, *leases, _operation(Kind.CAS, 1)), ended=9))
     assert len(found) == len(CHECKS), "a check has no operations in this history"
-    others = (faults_finding([], ["skipped"], [], str), stall_finding(ClientStall(1.0, 1)), truncation(Status.WARNING))
+    others = (
+        faults_finding([], ["skipped"], [], str),
+        stall_finding(ClientStall(1.0, 1)),
+        truncation_finding(FindingStatus.WARNING),
+    )
     for finding in (*found, *others, locustfile_finding(full(RunOutcome))):
         yield "finding", to_json(finding)
 
@@ -185,15 +189,17 @@ def _check(folder: Path) -> Samples:
     path.write_text("\n".join(map(json.dumps, lines)))
     text, _ = run_check(replace(settings_for(folder), json=True, words=(str(path),)))
     yield "check", json.loads(text)
-    for line in jepsen.lines_of([_operation(Kind.CAS, 1)]):
+    for line in jepsen.jepsen_lines([_operation(Kind.CAS, 1)]):
         yield "history line", json.loads(line)
 
 
 def _watch() -> Samples:
     health, alarm = full(ClusterHealth), full(HealthFinding, kind=Problem.ALARM)
-    watched = Watched()
-    watched.health.take(health)
-    session = SimpleNamespace(watched=watched, clock=lambda: START, asked=int, verdict=in_order([full(ExitReason)]))
+    watched = WatchSummary()
+    watched.health.add(health)
+    session = SimpleNamespace(
+        watched=watched, clock=lambda: START, asked=int, verdict=verdict_from_reasons([full(ExitReason)])
+    )
     news = (
         events.PhaseChanged(events.Phase.FINDING, START, NODES[0]),
         events.FactObserved(full(Fact)),

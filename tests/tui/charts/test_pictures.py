@@ -23,7 +23,7 @@ from confman_tui.tui.charts.grid import Grid
 from confman_tui.tui.charts.lanes import Lanes, fit_label
 from confman_tui.tui.charts.palette import CAUSE_ROLES, LANE_GLYPHS, STATE_GLYPHS, role_colors, term_color
 from confman_tui.tui.charts.spark import sparkline
-from confman_tui.tui.charts.strips import Picture, Row, changed_spans, row_of
+from confman_tui.tui.charts.strips import Row, StripCache, changed_spans, row_of
 from confman_tui.tui.charts.ticks import LinearScale, LogScale, linear_top
 from confman_tui.tui.history.history import History
 from tests.support.chart_history import NODES, SAMPLE, T0, Feed, view
@@ -95,12 +95,12 @@ def test_scrolling_back_stays_there_and_arriving_at_now_is_live_again():
 def test_a_held_window_stands_still_until_it_is_released():
     window = TimeWindow()
     before = window.axis(T0 + 100)
-    window.hold(T0 + 100)
+    window.freeze(T0 + 100)
     held = window.axis(T0 + 160)
     assert (held.start, held.end, held.now) == (before.start, before.end, T0 + 100)
     assert window.held
     assert "held" in window.title
-    window.release()
+    window.unfreeze()
     assert window.live
     assert window.axis(T0 + 160).end >= T0 + 160
 
@@ -156,7 +156,7 @@ def test_labels_have_units():
 
 
 def test_a_scale_grows_at_once_and_shrinks_late():
-    scale = LinearScale(patience_s=8)
+    scale = LinearScale(shrink_after_s=8)
     assert scale.fit(200, 5, 0) == 200
     assert scale.fit(460, 5, 1) == 500
     assert [scale.fit(190, 5, at) for at in range(2, 10)] == [500] * 8
@@ -166,7 +166,7 @@ def test_a_scale_grows_at_once_and_shrinks_late():
 
 
 def test_a_logarithmic_scale_grows_at_once_and_shrinks_late():
-    scale = LogScale(patience_s=8)
+    scale = LogScale(shrink_after_s=8)
     assert scale.fit(21, 180, 0) == (20, 200)
     assert scale.fit(21, 1_700, 1) == (20, 2_000)
     assert scale.fit(21, 180, 2) == (20, 2_000)
@@ -193,7 +193,7 @@ def test_lanes_show_the_story_of_an_election_without_colour():
     assert "7 ★ :6200" in terms
 
 
-def test_the_length_of_a_window_stands_in_it():
+def test_write_downtime_is_labelled_with_its_length():
     history = History()
     history.apply(events.ConfigurationChanged("small", 5, 20, 1024, None, None, NODES[0], NODES, True))
     for slot in range(200):
@@ -403,7 +403,7 @@ def test_changes_are_found(old, new):
 
 
 def test_a_picture_gives_only_what_changed():
-    picture = Picture()
+    picture = StripCache()
     styles = [Style(), Style(bold=True)]
     rows: list[Row] = [["abc", 0, "d" * 40, 1], ["x" * 43, 0]]
     assert picture.update(rows, styles, 43) is None
@@ -435,7 +435,7 @@ def test_graphs_fill_their_cells_exactly(width, height, span):
         assert "now" in lines[-1]
 
 
-def test_no_series_has_more_points_than_is_good():
+def test_no_series_exceeds_max_points():
     history = filled(700)
     for span in SPANS:
         axis = TimeWindow(span).axis(T0 + 700)
@@ -459,7 +459,7 @@ def test_an_election_on_the_graphs():
     assert any("×" in line for line in throughput)
     assert any("◇" in line for line in throughput)
     plot = LatencyPlot()
-    plot.all_lines = True
+    plot.all_percentiles = True
     latency = text_of(plot.spec(axis, history, 60, 14))
     assert [next(name for name in ("max", "p99", "p95", "p50") if name in line) for line in latency if " p" in line or
             " max" in line] == ["max", "p99", "p95", "p50"]  # fmt: skip
@@ -549,7 +549,7 @@ def test_a_stall_of_the_load_is_one_level_stretch_at_its_true_rate():
 @given(
     st.lists(st.tuples(st.integers(0, 300), st.sampled_from([0.0, 0.0, 0.7, 3.0]), st.sampled_from([1.0, 1.0, 2.5])))
 )
-def test_nothing_is_drawn_over_time_without_a_figure(parts):
+def test_periods_without_samples_stay_empty(parts):
     """Whatever stalls and gaps there are: a line that leads from one moment to the next has a sample under it."""
     samples, at = [second(0)], 1.0
     for ok, gap, lasted in parts[:6]:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.checks.reads.judgement import Promise, StaleRead
+from confman_tui.checks.reads.judgement import ReadGuarantee, StaleRead
 from confman_tui.cluster.states import NodeState
 from confman_tui.session.events import ClusterChanged, RegistersRead
 from confman_tui.tui.charts.axis import TimeWindow
@@ -11,14 +11,14 @@ from confman_tui.tui.charts.lanes import Lanes
 from confman_tui.tui.charts.reads_lane import FRESH_GLYPH, REFUSED_GLYPH, STALE_GLYPH, reads_lane
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.reads import ReadStore
-from confman_tui.tui.layout import LEAST_LOG, plan, with_reads, with_thresholds
+from confman_tui.tui.layout import MIN_LOG_ROWS, plan, with_reads, with_thresholds
 from tests.support.chart_history import NODES, T0, view
 
 GRID = Grid(T0, 1.0, 20)
 
 
 def stale(at, age_s):
-    return StaleRead("r", NODES[1], NODES[1], at, 1, 2, (Promise.FRESH,), age_s, 0.01)
+    return StaleRead("r", NODES[1], NODES[1], at, 1, 2, (ReadGuarantee.FRESH,), age_s, 0.01)
 
 
 def seen(*events):
@@ -54,7 +54,7 @@ def test_a_copy_stays_as_it_is():
     kept = store.copy()
     store.add(RegistersRead(((T0 + 2, 0, 1, 0),), T0 + 2, stale(T0 + 2, 0.5)))
     assert kept.oldest(T0, T0 + 9) is None
-    assert [one.stale for one in kept.spread(T0, 1.0, 4)] == [0, 0, 0, 0]
+    assert [one.stale for one in kept.per_cell(T0, 1.0, 4)] == [0, 0, 0, 0]
     assert store.oldest(T0, T0 + 9) == stale(T0 + 2, 0.5)
 
 
@@ -80,6 +80,6 @@ def test_the_lane_takes_its_row_from_what_has_rows_to_give(width, height):
         after = with_reads(made)
         assert after.total == made.total
         assert after.timeline - made.timeline in (0, 1)
-        assert after.log == 0 or after.log >= LEAST_LOG
+        assert after.log == 0 or after.log >= MIN_LOG_ROWS
     # at 60 × 20 there is none to give
     assert with_reads(before).timeline == before.timeline + ((width, height) != (60, 20))

@@ -29,7 +29,7 @@ def gone(pid):
 @pytest.fixture
 async def renderer():
     notices: list[str] = []
-    renderer = ChartRenderer(notices.append, nap=0.2)
+    renderer = ChartRenderer(notices.append, restart_gap_s=0.2)
     renderer.notices = notices  # type: ignore[attr-defined]
     yield renderer
     renderer.close()
@@ -72,17 +72,17 @@ async def test_of_waiting_requests_the_newest_counts(renderer):
     assert len(widths) == 3, "one in progress, of the rest the newest, and the other graph's"
 
 
-async def test_forgotten_widgets_get_no_answer(renderer):
+async def test_cancelled_requests_are_not_delivered(renderer):
     answers: list[Rows] = []
     renderer.request("a", spec(), answers.append)
     renderer.request("a", spec(61), answers.append)
-    renderer.forget("a")
+    renderer.cancel("a")
     await until(lambda: renderer.idle)
     assert answers == []
 
 
 @pytest.mark.heavy
-async def test_answers_asked_for_together_come_in_one_go_and_before_what_follows_them(renderer):
+async def test_batched_graphs_are_delivered_together_before_the_callback(renderer):
     order: list[str] = []
     loop = asyncio.get_running_loop()
     turns: list[int] = []
@@ -102,8 +102,8 @@ async def test_answers_asked_for_together_come_in_one_go_and_before_what_follows
     renderer.request("a", spec(), lambda rows: note("a"))
     renderer.request("b", spec(61), lambda rows: note("b"))
     renderer.request("c", spec(62), lambda rows: note("c"))
-    renderer.together(lambda: note("then"), DEADLINE_S)
-    renderer.forget("c")
+    renderer.deliver_together(lambda: note("then"), DEADLINE_S)
+    renderer.cancel("c")
     await until(lambda: "then" in order)
     assert (sorted(order[:-1]), order[-1]) == (["a", "b"], "then")
     assert len(set(turns)) == 1, "all in one turn of the loop"
@@ -115,12 +115,12 @@ async def test_waiting_for_graphs_ends_if_the_renderer_is_stuck(renderer):
     assert renderer.pid is not None
     os.kill(renderer.pid, signal.SIGSTOP)
     renderer.request("a", spec(), lambda rows: order.append("a"))
-    renderer.together(lambda: order.append("then"), 0.05)
+    renderer.deliver_together(lambda: order.append("then"), 0.05)
     await until(lambda: bool(order))
     os.kill(renderer.pid, signal.SIGCONT)
     await until(lambda: renderer.idle)
     assert order == ["then", "a"]
-    renderer.together(lambda: order.append("at once"), DEADLINE_S)
+    renderer.deliver_together(lambda: order.append("at once"), DEADLINE_S)
     assert order[-1] == "at once", "nothing is awaited"
 
 
@@ -145,25 +145,25 @@ async def test_a_stuck_child_is_replaced(renderer, monkeypatch):
     answers: list[Rows] = []
     renderer.request("a", spec(), answers.append)
     await until(lambda: bool(answers))
-    monkeypatch.setattr(client_module, "PATIENCE_S", 0.3)
+    monkeypatch.setattr(client_module, "RESPONSE_TIMEOUT_S", 0.3)
     first = renderer.pid
     assert first is not None
     os.kill(first, signal.SIGSTOP)
     renderer.request("a", spec(70), answers.append)
-    monkeypatch.setattr(client_module, "PATIENCE_S", 20.0)
+    monkeypatch.setattr(client_module, "RESPONSE_TIMEOUT_S", 20.0)
     await until(lambda: len(answers) == 2)
     assert gone(first)
 
 
 async def test_a_renderer_that_always_dies_is_rarely_restarted_and_reported_once():
     notices: list[str] = []
-    renderer = ChartRenderer(notices.append, command=[sys.executable, "-c", "raise SystemExit(3)"], nap=0.05)
+    renderer = ChartRenderer(notices.append, command=[sys.executable, "-c", "raise SystemExit(3)"], restart_gap_s=0.05)
     try:
         for _ in range(20):
             renderer.request("a", spec(), lambda rows: None)
             await asyncio.sleep(0.1)
         await until(lambda: bool(notices))
-        assert renderer.starts <= 7, "naps grow"
+        assert renderer.start_count <= 7, "naps grow"
         assert len(notices) == len(set(notices)) <= 2
         assert "no graphs" in notices[-1]
     finally:
@@ -188,7 +188,7 @@ async def test_a_graph_that_can_not_be_drawn_is_reported_and_the_child_lives(ren
     assert "could not be drawn" in notices_of(renderer)[0]
     renderer.request("a", spec(), answers.append)
     await until(lambda: bool(answers))
-    assert renderer.starts == 1
+    assert renderer.start_count == 1
 
 
 async def test_close_ends_the_child_at_once_and_twice_is_fine(renderer):

@@ -10,12 +10,12 @@ from confman_tui.results.graphs.of_latency import histogram_graph, percentile_gr
 from confman_tui.results.graphs.of_rounds import round_graphs
 from confman_tui.results.graphs.of_series import series_graphs
 from confman_tui.results.latencies import Latencies
-from confman_tui.results.model import DrillRound, Series, SeriesKind, SeriesPoint
+from confman_tui.results.model import DrillRound, RunSeries, SeriesKind, SeriesPoint
 from confman_tui.tui.charts.drawing import draw
-from confman_tui.tui.charts.marks import keep_apart
+from confman_tui.tui.charts.marks import resolve_label_overlaps
 from confman_tui.tui.charts.palette import role_colors
 from confman_tui.tui.charts.sizing import spec_of
-from confman_tui.tui.charts.spec import Mark
+from confman_tui.tui.charts.spec import MarkSpec
 from tests.support import result_samples
 from tests.support.colour_vision import EYES, distance
 
@@ -66,7 +66,7 @@ def test_a_drill_round_is_a_small_graph_around_the_fault():
 @pytest.mark.parametrize(("kind", "values"), [("payload", (10, 1000, 100_000)), ("users", (1, 51, 101))])
 def test_the_axis_of_sizes_is_logarithmic_and_that_of_users_is_not(kind, values):
     points = tuple(SeriesPoint(value, (result_samples.run(400),)) for value in values)
-    graph, _ = series_graphs(Series(SeriesKind(kind), ("read-10u",), "small", 5.0, values, points))
+    graph, _ = series_graphs(RunSeries(SeriesKind(kind), ("read-10u",), "small", 5.0, values, points))
     first, middle, last = (x for x, _ in spec_of(graph, 60, 14).x_ticks)
     assert middle - first == pytest.approx(last - middle, abs=1e-3)
 
@@ -85,8 +85,8 @@ def test_colour_blind_people_can_distinguish_the_two(dark):
 
 def test_a_label_near_the_edge_is_shortened_rather_than_put_beside_the_line_before():
     marks = [
-        Mark(at, f"term {term} ▮1.28s", "term-0", shorter=(f"term {term}", f"T{term}", "▮1.28s"))
+        MarkSpec(at, f"term {term} ▮1.28s", "term-0", shorter=(f"term {term}", f"T{term}", "▮1.28s"))
         for at, term in ((12.0, 2), (27.0, 3), (42.0, 4))
     ]
-    keep_apart(marks, 52, 52.0)
+    resolve_label_overlaps(marks, 52, 52.0)
     assert [mark.label for mark in marks] == ["term 2 ▮1.28s", "term 3 ▮1.28s", "term 4"]

@@ -40,7 +40,7 @@ class Board(App[None]):
         self.history = History()
         self.window = TimeWindow()
         self.notices: list[str] = []
-        self.renderer = ChartRenderer(self.notices.append, nap=0.2)
+        self.renderer = ChartRenderer(self.notices.append, restart_gap_s=0.2)
         self.cursor: float | None = None
 
     def compose(self):
@@ -188,7 +188,7 @@ async def test_a_dead_renderer_comes_back_by_itself():
     assert app.renderer.pid is None
 
 
-async def test_keys_move_a_cursor_that_shows_past_figures():
+async def test_keys_move_a_cursor_that_shows_past_metrics():
     app = Board()
     async with app.run_test(size=(120, 30)) as pilot:
         app.advance(30)
@@ -289,5 +289,5 @@ async def test_styles_do_not_grow_with_the_terms_that_pass():
         graph, timeline = app.query_one(ThroughputGraph), app.query_one(ClusterTimeline)
         await until(lambda: drawn(graph) and app.renderer.idle)
         assert len(app.history.account.roles.changes(T0, app.time)) > 100
-        assert len(timeline._numbers) < 40
-        assert len(graph._numbers) < 40
+        assert len(timeline._role_numbers) < 40
+        assert len(graph._role_numbers) < 40

@@ -80,7 +80,7 @@ def test_acks_spread_over_cells_sum_up(slots, width):
     total = sum(count for _, count in slots)
     assert store.total() == total
     cells = int(200 / width) + 4
-    assert sum(store.spread(T0 - width, width, cells)) == pytest.approx(total)
+    assert sum(store.per_cell(T0 - width, width, cells)) == pytest.approx(total)
 
 
 def test_acks_age_without_losing_any():
@@ -89,14 +89,14 @@ def test_acks_age_without_losing_any():
         store.add(T0 + second, 3)
     assert store.total() == 36_000
     assert len(store) < 9_000
-    assert sum(store.spread(T0, 60.0, 200)) == pytest.approx(36_000)
+    assert sum(store.per_cell(T0, 60.0, 200)) == pytest.approx(36_000)
 
 
 def test_equal_rates_give_equal_heights():
     store = AckStore()
     for slot in range(1_200):
         store.add(T0 + slot * 0.05, 7)
-    cells = store.spread(T0 + 1, 0.5454, 100)
+    cells = store.per_cell(T0 + 1, 0.5454, 100)
     assert max(cells) - min(cells) < 1e-3
 
 
@@ -118,7 +118,7 @@ def test_a_track_is_a_partition_of_time(changes):
 
 
 def test_a_long_track_is_thinned_and_keeps_the_present(monkeypatch):
-    monkeypatch.setattr(Track, "MOST", 100)
+    monkeypatch.setattr(Track, "MAX_CHANGES", 100)
     track: Track[int] = Track()
     for step in range(1_000):
         track.set(step * 0.3, step)
@@ -127,7 +127,7 @@ def test_a_long_track_is_thinned_and_keeps_the_present(monkeypatch):
     assert [value for _, _, value in track.between(290.0, 300.0)] == list(range(966, 1000))
 
 
-def test_a_state_starts_when_it_was_first_so_and_not_when_it_was_reported():
+def test_a_state_starts_at_its_onset_not_when_it_was_reported():
     history = History()
     leader, follower, silent = NodeState.LEADER, NodeState.FOLLOWER, NodeState.SILENT
     history.apply(events.ClusterChanged(view(T0 + 1, leader, follower, follower, leader=NODES[0]), 0.0))
@@ -187,7 +187,7 @@ def test_an_open_window_grows_until_it_is_closed():
     assert window == pytest.approx((T0 + 0.05, T0 + 2.1, 2.05))
 
 
-def test_a_moment_has_its_figures():
+def test_a_moment_has_its_metrics():
     history = History()
     feed = Feed(T0)
     for event in feed.until(T0 + 40):
@@ -216,8 +216,8 @@ def test_health_gives_the_slowest_poll_of_each_second():
             for node in view(T0, leader).nodes
         )
         history.apply(events.ClusterChanged(ClusterView(T0 + tenth / 10, nodes, NODES[0], 6, T0), 0.0))
-    assert history.health(NODES[0]) == (0.001, 0.03, None), "the second that lasts is not counted yet"
-    assert history.health("http://nobody") == ()
+    assert history.last_minute_polls(NODES[0]) == (0.001, 0.03, None), "the second that lasts is not counted yet"
+    assert history.last_minute_polls("http://nobody") == ()
 
 
 def test_samples_are_merged_to_what_an_axis_can_show():

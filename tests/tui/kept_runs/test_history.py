@@ -251,7 +251,7 @@ async def test_a_read_only_folder_is_read_and_labelling_says_why_not():
                 await works(board, lambda: shown_ids(screen) == ids, "the runs read again")
 
 
-async def test_kept_runs_are_not_read_while_load_is_made_here(tmp_path):
+async def test_saved_runs_are_not_read_during_in_process_load(tmp_path):
     three(tmp_path)
     run = (
         PhaseChanged(Phase.RUNNING, START + 3),
@@ -274,13 +274,13 @@ async def test_kept_runs_are_not_read_while_load_is_made_here(tmp_path):
 
 async def test_the_screen_goes_on_while_a_slow_disk_is_read(tmp_path, monkeypatch):
     three(tmp_path)
-    goes_on, read = threading.Event(), reading.listing
+    goes_on, read = threading.Event(), reading.list_runs
 
     def slow(store):
         assert goes_on.wait(60)
         return read(store)
 
-    monkeypatch.setattr(reading, "listing", slow)
+    monkeypatch.setattr(reading, "list_runs", slow)
     async with open_screen(tmp_path) as board:
         await board.press("h")
         assert "reading the runs …" in board.text()

@@ -5,16 +5,16 @@ from itertools import pairwise
 import pytest
 from rich.cells import cell_len
 
-from confman_tui.results.store.manifest import Figures, Manifest
+from confman_tui.results.store.manifest import Manifest, ManifestMetrics
 from confman_tui.tui.kept_runs.listing import (
     COLUMNS,
     MARK_WIDTH,
-    Mood,
-    Order,
+    RunMarker,
     RunRow,
-    about,
+    SortOrder,
     columns_for,
-    found,
+    details_line,
+    filter_rows,
 )
 from tests.support.screen_runs import START, manifest
 
@@ -24,7 +24,7 @@ def row(number=0, **changes):
     return RunRow(made.id, made)
 
 
-GOOD = Figures(
+GOOD = ManifestMetrics(
     requests=1500, failed=3, rps=100.0, p99_us=24_800, elections=1, longest_without_writes_s=1.62, lost=0, verdict="ok"
 )
 DAMAGED = RunRow("2025-11-24T16.00.00-write-1u-small", None, "/x/run.json is broken, so the run is left out")
@@ -33,19 +33,19 @@ DAMAGED = RunRow("2025-11-24T16.00.00-write-1u-small", None, "/x/run.json is bro
 @pytest.mark.parametrize(
     ("made", "mood", "words"),
     [
-        (row(figures=GOOD), Mood.GOOD, "passed"),
-        (row(figures=Figures(lost=2, verdict="2 lost")), Mood.BROKEN, "2 lost"),
-        (row(figures=Figures(verdict="no success")), Mood.BROKEN, "no success"),
-        (row(figures=Figures(verdict="generator-bound")), Mood.DOUBTFUL, "generator-bound"),
-        (row(figures=Figures(verdict="stopped early"), stopped_early=True), Mood.STOPPED, "stopped early"),
-        (row(complete=False), Mood.PART, "aborted"),
-        (RunRow("x", manifest(complete=False), under_way=True), Mood.PART, "in progress"),
-        (row(schema_version=99), Mood.NEWER, "newer version"),
-        (DAMAGED, Mood.DAMAGED, "damaged"),
+        (row(figures=GOOD), RunMarker.GOOD, "passed"),
+        (row(figures=ManifestMetrics(lost=2, verdict="2 lost")), RunMarker.BROKEN, "2 lost"),
+        (row(figures=ManifestMetrics(verdict="no success")), RunMarker.BROKEN, "no success"),
+        (row(figures=ManifestMetrics(verdict="generator-bound")), RunMarker.DOUBTFUL, "generator-bound"),
+        (row(figures=ManifestMetrics(verdict="stopped early"), stopped_early=True), RunMarker.STOPPED, "stopped early"),
+        (row(complete=False), RunMarker.PART, "aborted"),
+        (RunRow("x", manifest(complete=False), in_progress=True), RunMarker.PART, "in progress"),
+        (row(schema_version=99), RunMarker.NEWER, "newer version"),
+        (DAMAGED, RunMarker.DAMAGED, "damaged"),
     ],
 )
 def test_how_a_run_ended_is_a_glyph_and_words(made, mood, words):
-    assert (made.mood, made.verdict) == (mood, words)
+    assert (made.marker, made.verdict) == (mood, words)
 
 
 @pytest.mark.parametrize("width", [40, 56, 76, 116, 196])
@@ -64,35 +64,37 @@ def test_the_smallest_screen_still_says_when_what_and_how_fast():
 
 
 def test_each_column_sorts_and_what_is_not_known_comes_last():
-    fast = row(0, figures=Figures(rps=200.0, p99_us=9_000), label="b")
-    slow = row(1, figures=Figures(rps=100.0, p99_us=30_000), label="a")
+    fast = row(0, figures=ManifestMetrics(rps=200.0, p99_us=9_000), label="b")
+    slow = row(1, figures=ManifestMetrics(rps=100.0, p99_us=30_000), label="a")
     none = row(2, complete=False)
     rows = [fast, slow, none, DAMAGED]
-    assert Order().sorted(rows) == [none, slow, fast, DAMAGED], "newest first"
-    assert Order().by("req/s").sorted(rows) == [fast, slow, none, DAMAGED]
-    assert Order().by("req/s").by("req/s").sorted(rows) == [slow, fast, none, DAMAGED]
-    assert Order().by("label").sorted(rows)[:2] == [slow, fast]
+    assert SortOrder().sorted(rows) == [none, slow, fast, DAMAGED], "newest first"
+    assert SortOrder().by("req/s").sorted(rows) == [fast, slow, none, DAMAGED]
+    assert SortOrder().by("req/s").by("req/s").sorted(rows) == [slow, fast, none, DAMAGED]
+    assert SortOrder().by("label").sorted(rows)[:2] == [slow, fast]
     for column in COLUMNS:
         for reverse in (True, False):
-            order = Order(column.title, reverse)
-            known = [column.order(one) for one in order.sorted(rows) if column.order(one) not in (float("-inf"), "")]
+            order = SortOrder(column.title, reverse)
+            known = [
+                column.sort_key(one) for one in order.sorted(rows) if column.sort_key(one) not in (float("-inf"), "")
+            ]
             pairs = list(pairwise(known))
             assert all((one >= other) if reverse else (one <= other) for one, other in pairs)  # type: ignore[operator]
-            assert order.words
+            assert order.description
 
 
 def test_a_filter_finds_each_of_its_words_anywhere():
     rows = [row(0, label="before the fix"), row(1, label="after the fix", tier="large"), DAMAGED]
-    assert found(rows, "") == rows
-    assert found(rows, "FIX write") == rows[:2]
-    assert found(rows, "fix large") == [rows[1]]
-    assert found(rows, "damaged") == [DAMAGED]
-    assert found(rows, "0123456") == rows[:2]
-    assert found(rows, "nothing of it") == []
+    assert filter_rows(rows, "") == rows
+    assert filter_rows(rows, "FIX write") == rows[:2]
+    assert filter_rows(rows, "fix large") == [rows[1]]
+    assert filter_rows(rows, "damaged") == [DAMAGED]
+    assert filter_rows(rows, "0123456") == rows[:2]
+    assert filter_rows(rows, "nothing of it") == []
 
 
 def test_the_line_below_adds_to_the_columns():
-    said = about(row(label="before the fix", figures=GOOD, rate=200.0))
+    said = details_line(row(label="before the fix", figures=GOOD, rate=200.0))
     for words in (
         "-write-10u-small",
         "before the fix",
@@ -105,19 +107,19 @@ def test_the_line_below_adds_to_the_columns():
         "main 0123456",
     ):
         assert words in said
-    assert about(DAMAGED) == DAMAGED.damage
-    assert "newer version" in about(row(schema_version=99))
+    assert details_line(DAMAGED) == DAMAGED.damage
+    assert "newer version" in details_line(row(schema_version=99))
 
 
-def test_text_of_others_is_cleaned():
+def test_untrusted_text_is_cleaned():
     hostile = RunRow("x", manifest(label="[red]\x1b[31m\u202e", scenario="a\nb"))
     for column, cells in columns_for(196):
         text = column.text(hostile, cells)
         assert text.isprintable()
-    assert "\x1b" not in about(hostile)
+    assert "\x1b" not in details_line(hostile)
 
 
-def test_a_step_stands_under_its_series():
+def test_a_step_is_listed_under_its_series():
     step: Manifest = manifest(kind="step", parent="2025-11-24T16.00.00-read-10u_users-small")
     name = next(column for column in COLUMNS if column.title == "scenario")
     assert name.text(RunRow(step.id, step), 20) == "· write-10u"

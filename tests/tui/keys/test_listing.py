@@ -22,7 +22,7 @@ def test_each_action_has_a_line_that_the_settings_file_takes():
     check_keymap(keys)
 
 
-def test_the_example_is_one():
+def test_the_example_keymap_is_valid():
     _, _, example = listing().partition("\n  [keys]\n")
     keys = tomllib.loads(example)
     assert keys == {"kill": "K,f9"}

@@ -8,8 +8,8 @@ import pytest
 
 from confman_tui.cli import main
 from confman_tui.tui.replay import export
-from confman_tui.tui.replay.export import moments
-from confman_tui.tui.replay.keyframes import Mark
+from confman_tui.tui.replay.export import frame_times
+from confman_tui.tui.replay.keyframes import Bookmark
 from tests.support.event_files import record
 from tests.support.kept_runs import kept
 from tests.support.screen_story import START, election_run
@@ -99,15 +99,15 @@ def test_an_export_holds_to_the_format(tmp_path, monkeypatch, capsys):
 
 
 def test_frames_are_many_near_a_mark_and_bounded():
-    marks = [Mark(1030.0, "kill")]
-    found = moments(1000.0, 1100.0, marks)
+    marks = [Bookmark(1030.0, "kill")]
+    found = frame_times(1000.0, 1100.0, marks)
     assert found == sorted(set(found))
     assert (found[0], found[-1]) == (1000.0, 1100.0)
     assert 1030.25 in found
     assert 1070.25 not in found
-    many = [Mark(1000.0 + 10 * number, "kill") for number in range(3_000)]
-    found = moments(1000.0, 31_000.0, many)
-    assert len(found) <= export.MOST_FRAMES
+    many = [Bookmark(1000.0 + 10 * number, "kill") for number in range(3_000)]
+    found = frame_times(1000.0, 31_000.0, many)
+    assert len(found) <= export.MAX_FRAMES
     assert max(after - before for before, after in pairwise(found)) < 120
 
 

@@ -6,15 +6,15 @@ import pytest
 from textual.binding import Binding
 
 from confman_tui.session.event_log.event_codec import EventCodec
-from confman_tui.session.event_log.replay import REFUSED, RecordedEvents
+from confman_tui.session.event_log.replay import REFUSAL_TEXT, RecordedEvents
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, WritesAcknowledged
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.keys.table import ACTIONS
 from confman_tui.tui.replay import keyframes
 from confman_tui.tui.replay.app import ReplayApp
-from confman_tui.tui.replay.keyframes import Keyframes, Picture
+from confman_tui.tui.replay.keyframes import Keyframe, Keyframes
 from confman_tui.tui.replay.keys import REPLAY, replay_keymap
-from confman_tui.tui.state import initial
+from confman_tui.tui.state import initial_state
 from tests.support.event_files import record
 from tests.support.replayed import open_replay
 from tests.support.screen import NoLag, open_screen
@@ -64,7 +64,7 @@ async def test_the_screen_is_the_same_live_and_replayed(tmp_path):
             assert comparable(replay.lines()) == live[number], f"jumped to {INSTANTS[number]} s"
 
 
-async def test_it_says_that_it_is_a_replay_and_where_it_stands(tmp_path):
+async def test_the_header_shows_the_replay_and_its_position(tmp_path):
     # a recorded end of the session does not end the replay
     story = [*STORY, (START + 57, PhaseChanged(Phase.CLOSED, START + 57))]
     async with open_replay(record(tmp_path, story)) as replay:
@@ -156,7 +156,7 @@ async def test_neither_keys_nor_clicks_ask_the_session_for_anything(tmp_path, mo
         replay.app.session.revive()
         await replay.wait(0.0)
         assert asked == ["refused"]
-        assert replay.toasts() == [REFUSED]
+        assert replay.toasts() == [REFUSAL_TEXT]
         assert len(replay.app.state.log.lines) == lines
 
 
@@ -213,12 +213,12 @@ def test_each_key_of_a_replay_means_one_thing():
 @pytest.fixture
 def dense(monkeypatch):
     """A keyframe after every ten events."""
-    monkeypatch.setattr(keyframes, "EVENTS_APART", 10)
+    monkeypatch.setattr(keyframes, "MIN_EVENTS_APART", 10)
 
 
 def blank():
     """The state before the first event."""
-    return initial(CATALOGUE)
+    return initial_state(CATALOGUE)
 
 
 def visible(picture):
@@ -227,34 +227,46 @@ def visible(picture):
     rows = [(row.status, row.requests, row.sample, row.result, dict(row.failed)) for row in state.shown_rows]
     end = START + 100
     return (
-        *(state.phase, state.view, state.running, state.open_window, state.elections, state.done_to, state.ended),
-        *(rows, list(state.log.lines), state.log.total, state.events, state.exit_code, picture.window.run),
-        *(history.samples(START, end), history.acks(START, 0.5, 200), history.account.roles.term.between(START, end)),
+        *(
+            state.phase,
+            state.view,
+            state.running_scenario,
+            state.open_downtime,
+            state.elections,
+            state.last_fault,
+            state.ended,
+        ),
+        *(rows, list(state.log.lines), state.log.total, state.events, state.exit_code, picture.window.fitted_run),
+        *(
+            history.samples(START, end),
+            history.acks_per_cell(START, 0.5, 200),
+            history.account.roles.term.between(START, end),
+        ),
         *(
             [history.account.roles.states(node, START, end) for node in history.nodes],
             history.account.faults_between(START, end),
         ),
-        *(history.account.roles.changes(START, end), [history.health(node) for node in history.nodes]),
+        *(history.account.roles.changes(START, end), [history.last_minute_polls(node) for node in history.nodes]),
     )
 
 
 @pytest.mark.usefixtures("dense")
-def test_a_picture_is_what_all_events_before_make_of_it(tmp_path):
+def test_a_keyframe_equals_applying_all_earlier_events(tmp_path):
     """Wherever it is asked for, in whatever order, and however often: keyframes stay as they were made."""
     story = [*STORY, (START + 58, PhaseChanged(Phase.IDLE, START + 58))]
     frames = Keyframes(RecordedEvents(record(tmp_path, story)), blank)
     for count in (len(story), 7, 95, 40, 41, 95, len(story), 120, 0, 7):
-        fresh = Picture(blank())
+        fresh = Keyframe(blank())
         for at, event in story[:count]:
-            fresh.take(at, event)
+            fresh.apply(at, event)
         assert visible(frames.at(count)) == visible(fresh), count
 
 
 def test_the_marks_of_a_recording(tmp_path):
     frames = Keyframes(RecordedEvents(record(tmp_path, STORY)), blank)
-    assert [(mark.at, mark.words) for mark in frames.faults] == [(ELECTION, "kill :6100 (you)")]
+    assert [(mark.at, mark.label) for mark in frames.faults] == [(ELECTION, "kill :6100 (you)")]
     assert [mark.at for mark in frames.elections] == [ELECTION]
-    assert ":6200" in frames.elections[0].words
+    assert ":6200" in frames.elections[0].label
 
 
 def test_an_event_that_makes_no_sense_is_left_out_for_good(tmp_path):
@@ -264,7 +276,7 @@ def test_an_event_that_makes_no_sense_is_left_out_for_good(tmp_path):
     frames = Keyframes(recording, blank)
     assert "a damaged part was left out" in recording.remark
     assert list(recording.events(0, len(recording))) == STORY
-    assert frames.at(len(recording)).state.log.total > 0
+    assert frames.at(len(recording)).state.log.revision > 0
 
 
 def test_an_unknown_event_costs_nothing_else(tmp_path):
