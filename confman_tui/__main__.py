@@ -3,7 +3,7 @@
 from typing import NoReturn
 
 from confman_tui.core import signals
-from confman_tui.core.foreign_variables import clean_environment
+from confman_tui.core.environment import clean_environment
 
 
 def main() -> NoReturn:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Literal
 
 from confman_tui import docs
 from confman_tui.core import errors
-from confman_tui.core.lacking import check_threads, exit_reason_of
+from confman_tui.core.local_limits import check_threads, exit_reason_of
 from confman_tui.core.paths import config_file, ensure_home
 from confman_tui.core.streams import check_terminal_supports_tui, open_missing_streams, try_print, write_result
 from confman_tui.settings import ResolvedSettings, Settings, check_keys, resolve, themes
@@ -41,8 +41,8 @@ from confman_tui.systems import ETCD, SYSTEMS
 from confman_tui.systems.registry import reference
 
 if TYPE_CHECKING:
-    from confman_tui.demo.etcd import EtcdCluster
-    from confman_tui.demo.supervisor import DemoCluster
+    from confman_tui.demo.processes.etcd import EtcdCluster
+    from confman_tui.demo.processes.supervisor import DemoCluster
 
 _THREADS, _THREADS_OF_CHILD = 16, 3
 """Threads and processes of a session, and of each worker or demo node."""
@@ -95,12 +95,12 @@ def make_demo(settings: Settings) -> DemoCluster | EtcdCluster:
     common = (settings.demo_nodes, ports, settings.demo_election_timeout_ms, settings.demo_data)
     heartbeat_ms, rtt_ms = settings.demo_heartbeat_ms, settings.demo_rtt_ms
     if settings.system == ETCD.facts.name:
-        from confman_tui.demo.etcd import EtcdCluster
+        from confman_tui.demo.processes.etcd import EtcdCluster
 
         return EtcdCluster(
             *common, program=settings.etcd, heartbeat_ms=heartbeat_ms, rtt_ms=rtt_ms, relay=settings.demo_relay
         )
-    from confman_tui.demo.supervisor import DemoCluster
+    from confman_tui.demo.processes.supervisor import DemoCluster
 
     return DemoCluster(*common, fsync=settings.demo_fsync, heartbeat_ms=heartbeat_ms, rtt_ms=rtt_ms)
 
@@ -138,7 +138,7 @@ def _run(resolved: ResolvedSettings) -> int:
     if settings.command in (RUNS, COMPARE, REPORT, EXPORT, CHECK):
         return _run_saved_runs_command(settings)
     if settings.results_only:
-        from confman_tui.results.contents import results_only
+        from confman_tui.results.results_only import results_only
 
         write_result(results_only(settings.output_dir, as_json=settings.json))
         return errors.EXIT_OK
@@ -215,7 +215,7 @@ def _check_keys(resolved: ResolvedSettings) -> None:
 
 def _check_thresholds(resolved: ResolvedSettings) -> None:
     if resolved.settings.thresholds and resolved.settings.command in LOAD_OR_WATCH:
-        from confman_tui.results.thresholds.asked import check
+        from confman_tui.results.thresholds.selection import check
 
         check(resolved)
 

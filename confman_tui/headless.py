@@ -26,6 +26,8 @@ from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.files.series_files import series_document
 from confman_tui.results.files.summary import json_document
 from confman_tui.results.printed_summary import CommandOutput, drill_summary, runs_summary
+from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.cluster_access.leftovers import nothing_to_remove_text, tiers_in_use_lines
 from confman_tui.session.event_text import EventLine, Topic, line_of
 from confman_tui.session.events import (
     DrillEnded,
@@ -50,8 +52,6 @@ from confman_tui.session.running.series import run_series
 from confman_tui.session.running.series import run_sweep as run_session_sweep
 from confman_tui.session.saving.run_recorder import INTERRUPTED
 from confman_tui.session.session import Session
-from confman_tui.session.target.connection import MakeDemo
-from confman_tui.session.target.leftovers import nothing_to_remove_text, tiers_in_use_lines
 from confman_tui.session.watch.status import print_status
 from confman_tui.session.watch.watch_lines import last_line
 from confman_tui.session.watch.watch_lines import lines_of as watch_lines_of

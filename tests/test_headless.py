@@ -5,7 +5,7 @@ import io
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.headless import Printer
-from confman_tui.load.saturation import GeneratorBound
+from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.session.events import (
     FactObserved,
     FaultCaused,

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from typing import Self
 
-from confman_tui.api.messages import CONNECT, CommandReply, CommandRequest, FlagValues
+from confman_tui.api.pipe_messages import CONNECT, CommandReply, CommandRequest, FlagValues
 from confman_tui.api.result import Result, run_metrics
 from confman_tui.core import errors
 from confman_tui.core.child_process import pipes

@@ -15,11 +15,11 @@ import sys
 import threading
 import traceback
 
-from confman_tui.api.messages import CommandReply, CommandRequest
+from confman_tui.api.pipe_messages import CommandReply, CommandRequest
 from confman_tui.core import errors, signals
 from confman_tui.core.child_process import inside, pipes
-from confman_tui.core.foreign_variables import clean_environment
-from confman_tui.core.lacking import exit_reason_of
+from confman_tui.core.environment import clean_environment
+from confman_tui.core.local_limits import exit_reason_of
 from confman_tui.core.paths import ensure_home
 
 _CALLER_CHECK_MS = 500
@@ -49,7 +49,7 @@ def main() -> None:
     ensure_home()
     requests: queue.SimpleQueue[CommandRequest | None] = queue.SimpleQueue()
     threading.Thread(target=_read_requests, args=(requests, sink), daemon=True).start()
-    from confman_tui.api.commands import CommandRunner  # slow to import
+    from confman_tui.api.command_runner import CommandRunner  # slow to import
 
     runner = CommandRunner()
 

@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Callable
 from threading import RLock
 
-from confman_tui.checks.stuck_writes import STALL_THRESHOLD_S, SlowWrite
+from confman_tui.checks.stalled_writes import STALL_THRESHOLD_S, SlowWrite
 from confman_tui.cluster.downtime.gaps import WriteActivity, WriteStream
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.log import OperationLog

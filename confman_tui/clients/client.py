@@ -15,8 +15,7 @@ from typing import Any, Final, TypeVar
 import httpx
 
 from confman_tui.clients import bounds
-from confman_tui.clients.answers import NodeResponse, error_of, unknown_system_error
-from confman_tui.clients.api import (
+from confman_tui.clients.errors import (
     Entry,
     KeyReadOnlyError,
     Namespace,
@@ -32,6 +31,7 @@ from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify, pr
 from confman_tui.clients.metrics.exposition import ExpositionError, gauge
 from confman_tui.clients.node_names import short_names
 from confman_tui.clients.poll_kind import PollKind
+from confman_tui.clients.responses import NodeResponse, error_of, unknown_system_error
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.plugin import Response, Steps

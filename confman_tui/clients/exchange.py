@@ -15,12 +15,12 @@ from typing import Final, cast
 import httpx
 
 from confman_tui.clients import bounds
-from confman_tui.clients.answers import NodeResponse, redirected_again_error, redirected_away_error
-from confman_tui.clients.api import OversizedError, UnknownSystemError
+from confman_tui.clients.errors import OversizedError, UnknownSystemError
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.light_transport import MAX_BODY_BYTES
 from confman_tui.clients.policy import Credentials, Login, LoginRefusal, NextAction, RequestPolicy
 from confman_tui.clients.redirects import NO_ALIASES, target_of
+from confman_tui.clients.responses import NodeResponse, redirected_again_error, redirected_away_error
 from confman_tui.clients.tls import plain_context
 from confman_tui.clients.transports import transport_for
 from confman_tui.settings.values import format_size

@@ -1,4 +1,4 @@
-"""Classifies httpx's exceptions for polls, probes and seeding (the load has `load.causes`)."""
+"""Classifies httpx's exceptions for polls, probes and seeding (the load has `load.transport.failures`)."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import httpx
 
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.tls import tls_failure, wants_certificate
-from confman_tui.core.lacking import error_chain, local_limit_of
+from confman_tui.core.local_limits import error_chain, local_limit_of
 
 PROXY_ERROR_STATUSES = (502, 503, 504)
 """Statuses of a proxy that can't reach the node behind it."""

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from typing import TypeVar
 
-from confman_tui.clients.api import RETRYABLE, NoLeaderError
+from confman_tui.clients.errors import RETRYABLE, NoLeaderError
 from confman_tui.core.errors import ClusterError
 
 T = TypeVar("T")

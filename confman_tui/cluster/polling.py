@@ -22,8 +22,8 @@ from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify, pr
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, UNSAFE_STATUSES, format_location
 from confman_tui.clients.tls import plain_context
 from confman_tui.clients.transports import transport_for
+from confman_tui.cluster.polling_mode import DEADLINE_S, DEFAULT_POLL_S, LATE_POLL_S
 from confman_tui.cluster.states import Poll, PollKind
-from confman_tui.cluster.watch_mode import DEADLINE_S, DEFAULT_POLL_S, LATE_POLL_S
 from confman_tui.core.clock import Clock
 from confman_tui.core.clock import now as program_clock
 from confman_tui.core.errors import ClusterError

@@ -12,7 +12,7 @@ import sys
 from collections.abc import Mapping
 from typing import Any, TextIO, cast
 
-from confman_tui.core import signs
+from confman_tui.core import glyphs
 from confman_tui.core.errors import UsageError
 
 ASCII_ERROR_HANDLER = "confman-tui-ascii"
@@ -65,7 +65,7 @@ def install_encoding_fallbacks() -> None:
     """Make standard output and error replace what their encoding or their console's font lacks, instead of raising."""
     codecs.register_error(ASCII_ERROR_HANDLER, _replace_with_ascii)
     codecs.register(lambda name: _ConsoleEncoder.codec() if name == CONSOLE_ENCODING else None)
-    limited = os.environ.get("TERM") in signs.LIMITED_TERMINALS
+    limited = os.environ.get("TERM") in glyphs.LIMITED_TERMINALS
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):
             console = limited and stream.isatty() and stream.encoding.lower() == "utf-8"
@@ -76,7 +76,7 @@ class _ConsoleEncoder(codecs.IncrementalEncoder):
     """Encodes UTF-8 after replacing the glyphs that a console's font lacks."""
 
     def encode(self, text: str, final: bool = False) -> bytes:
-        return text.translate(signs.CONSOLE).encode("utf-8", self.errors)
+        return text.translate(glyphs.CONSOLE).encode("utf-8", self.errors)
 
     @classmethod
     def codec(cls) -> codecs.CodecInfo:
@@ -92,7 +92,7 @@ class _ConsoleEncoder(codecs.IncrementalEncoder):
 def _replace_with_ascii(error: UnicodeError) -> tuple[str, int]:
     if not isinstance(error, UnicodeEncodeError):
         raise error
-    return signs.in_ascii(error.object[error.start : error.end]), error.end
+    return glyphs.in_ascii(error.object[error.start : error.end]), error.end
 
 
 def check_terminal_supports_tui(environ: Mapping[str, str]) -> None:

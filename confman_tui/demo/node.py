@@ -24,7 +24,7 @@ def main() -> None:
     from confman_tui.demo.lean_imports import block_unused_imports
 
     block_unused_imports()
-    from confman_tui.demo.server import run
+    from confman_tui.demo.server.runner import run
 
     raise SystemExit(run(options))
 

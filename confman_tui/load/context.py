@@ -25,16 +25,16 @@ from confman_tui.clients.tls import http2_context, make_context
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.history.operation import OperationSink
-from confman_tui.load.calls import request_factories, weighted_mix
-from confman_tui.load.client_pool import ClientPool, RequestClient
-from confman_tui.load.connection import ClientOptions
-from confman_tui.load.entries import WriteMaker, seeded_key_reads
-from confman_tui.load.http_client import Http1Client
+from confman_tui.load.metrics.stalls import StallMeter
+from confman_tui.load.operations.mix import request_factories, weighted_mix
+from confman_tui.load.operations.reads_and_writes import WriteMaker, seeded_key_reads
 from confman_tui.load.routing import Balancer
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import Schedule
-from confman_tui.load.stalls import StallMeter
 from confman_tui.load.targets import ROUTES, TargetBoard, Targets
+from confman_tui.load.transport.client_pool import ClientPool, RequestClient
+from confman_tui.load.transport.http_client import Http1Client
+from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.settings.scenarios import Reads, Routing, Target
 from confman_tui.settings.values import MAX_PAYLOAD, quote_input
 from confman_tui.settings.workload import Workload
@@ -64,7 +64,7 @@ class RunContext:
         self.credentials = Credentials(plan.access, plan.api_key)
         self.make_client: Callable[[ClientOptions], RequestClient] = Http1Client
         if plan.access.protocol == GRPC:
-            from confman_tui.load import grpc_client  # only now: protobuf costs each process memory
+            from confman_tui.load.transport import grpc_client  # only now: protobuf costs each process memory
 
             self.make_client = grpc_client.GrpcClient
         self._pool: ClientPool | None = None

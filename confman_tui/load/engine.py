@@ -18,15 +18,15 @@ from typing import TYPE_CHECKING, Any
 
 from confman_tui.clients.redirects import NO_ALIASES
 from confman_tui.history.operation import OperationSink
-from confman_tui.load.locust_logs import LogCapture
-from confman_tui.load.locust_setup import prepare_locust
+from confman_tui.load.locust_support.locust_logs import LogCapture
+from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.workers.plan import WaitProgress, WorkerPlan
 
 if TYPE_CHECKING:
     from confman_tui.load.locustfiles.run import LocustfileRun
-    from confman_tui.load.workers.master import Master
+    from confman_tui.load.workers.master_side.master import Master
 
 
 class EngineBusyError(RuntimeError):
@@ -244,7 +244,7 @@ class Engine:
 
     def _master_for(self, plan: WorkerPlan) -> Master:
         """Return the current master if it has this plan, or else replace it with a new master."""
-        from confman_tui.load.workers.master import Master
+        from confman_tui.load.workers.master_side.master import Master
 
         if self._master is None or self._master.plan != plan:
             former, self._master = self._master, None
@@ -326,7 +326,7 @@ class Engine:
             from confman_tui.load.run import Run
 
             return Run(plan, self._board, on_sample, observer)
-        from confman_tui.load.workers.master_run import DistributedRun
+        from confman_tui.load.workers.master_side.master_run import DistributedRun
 
         master = self._master
         if master is None or master.plan.size != plan.workers:

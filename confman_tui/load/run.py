@@ -13,17 +13,17 @@ from gevent.event import Event
 from locust.env import Environment
 from locust.event import Events
 
-from confman_tui.cluster.watch_mode import late_write_s
+from confman_tui.cluster.polling_mode import late_write_s
 from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
 from confman_tui.load import context, users
-from confman_tui.load.connection import CONNECTION_TIMEOUT_S
-from confman_tui.load.locust_csv import CsvFiles
-from confman_tui.load.recorder import Recorder
+from confman_tui.load.gil_tuning import tuned_gil_and_gc
+from confman_tui.load.locust_support.locust_csv import CsvFiles
+from confman_tui.load.metrics.recorder import Recorder
+from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.targets import TargetBoard
-from confman_tui.load.totals import RunTotals
-from confman_tui.load.undisturbed import tuned_gil_and_gc
+from confman_tui.load.transport.node_socket import CONNECTION_TIMEOUT_S
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 
 TICK_S = 0.05

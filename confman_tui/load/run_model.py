@@ -210,7 +210,7 @@ class SecondSample:
     error_texts: Mapping[str, int] = field(default_factory=dict)
     operations: Mapping[OperationKind, OperationSample] = field(default_factory=dict)
     client_stall_s: float | None = None
-    """The longest wait for a success that ended in this second or still goes on (`confman_tui.load.stalls`)."""
+    """The longest wait for a success that ended in this second or still goes on (`confman_tui.load.metrics.stalls`)."""
     stalled: tuple[int, ...] = field(default=(), repr=False)
     """The numbers of the users that had a client stall. Empty after `compacted`."""
     still_stalled: int = 0

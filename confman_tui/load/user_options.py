@@ -9,8 +9,8 @@ from typing import Any
 from gevent.ssl import SSLContext
 
 from confman_tui.clients.tls import TlsOptions, make_context
-from confman_tui.load.connection import ClientOptions
 from confman_tui.load.context import RunContext
+from confman_tui.load.transport.node_socket import ClientOptions
 
 
 def apply_plan(user: Any, shared: RunContext) -> None:

@@ -31,16 +31,17 @@ from locust.exception import StopUser
 from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, UsageError
 from confman_tui.history.operation import Operation
-from confman_tui.load import context, locust_hacks
-from confman_tui.load.calls import PreparedRequest, weighted_mix
-from confman_tui.load.causes import RequestFailure, failure_from_error
-from confman_tui.load.connection import CONNECTION_TIMEOUT_S
+from confman_tui.load import context
 from confman_tui.load.context import RunContext
-from confman_tui.load.entries import Mutation
-from confman_tui.load.exchange import Redirect, UserRequestSender, ping
+from confman_tui.load.locust_support import locust_hacks
+from confman_tui.load.operations.mix import PreparedRequest, weighted_mix
+from confman_tui.load.operations.reads_and_writes import Mutation
+from confman_tui.load.request_sender import Redirect, UserRequestSender, ping
 from confman_tui.load.run_model import CAUSE_TEXT, LOCUST_ROWS, Cause
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Route
+from confman_tui.load.transport.failures import RequestFailure, failure_from_error
+from confman_tui.load.transport.node_socket import CONNECTION_TIMEOUT_S
 from confman_tui.load.user_options import apply_plan, client_options
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 from confman_tui.settings.workload import OperationKind, Workload

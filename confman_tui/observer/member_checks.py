@@ -13,8 +13,8 @@ import httpx
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.light_transport import LightTransport
+from confman_tui.cluster.polling_mode import DEADLINE_S
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll, PollKind
-from confman_tui.cluster.watch_mode import DEADLINE_S
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems.signs import Sign, Signs

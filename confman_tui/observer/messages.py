@@ -9,8 +9,8 @@ import msgspec
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.tls import MACHINE_CAS, TlsOptions
 from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, WatchPace
 from confman_tui.cluster.states import Poll
-from confman_tui.cluster.watch_mode import PROBE_TIMEOUT_S, WatchPace
 from confman_tui.history.operation import Operation
 from confman_tui.history.register import DEFAULT_PACE, RegisterPace
 from confman_tui.systems import CONFMANS_ACCESS

@@ -19,9 +19,9 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.tls import context_for
 from confman_tui.clients.transports import transport_for
 from confman_tui.cluster.polling import Poller
+from confman_tui.cluster.polling_mode import PollingMode
 from confman_tui.cluster.states import ClusterView, FactKind, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
-from confman_tui.cluster.watch_mode import PollingMode
 from confman_tui.core import event_loop as loops
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send

@@ -6,7 +6,7 @@ import asyncio
 from collections import deque
 from collections.abc import Callable
 
-from confman_tui.cluster.watch_mode import late_write_s
+from confman_tui.cluster.polling_mode import late_write_s
 from confman_tui.core.clock import Clock
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.operation import Operation

@@ -13,8 +13,8 @@ from confman_tui.checks.client_stall import stall_finding
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.downtime import downtime_finding
 from confman_tui.checks.durability.finding import durability_finding
+from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import reads_finding
-from confman_tui.checks.reads.judgement import ReadsVerdict
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
 from confman_tui.history.finding import Finding, worst_of_each
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult

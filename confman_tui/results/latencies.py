@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import lru_cache
 
-from confman_tui.load.histogram import decode_buckets
+from confman_tui.load.metrics.histogram import decode_buckets
 
 _MAX_ENCODED_LENGTH = 400_000
 """A histogram of 1 µs to 60 s has at most 17,000 buckets of a few bytes each."""

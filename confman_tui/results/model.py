@@ -7,19 +7,19 @@ from enum import StrEnum
 from typing import Literal
 
 from confman_tui.checks.client_stall import ClientStall, worst_stall
+from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import NodeAvailability
-from confman_tui.checks.reads.judgement import ReadsVerdict
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.polling_mode import WatchUse
 from confman_tui.cluster.states import Fact
-from confman_tui.cluster.watch_mode import WatchUse
 from confman_tui.core.errors import ExitReason, exit_code_of
-from confman_tui.faults.node_return import NodeRecovery
+from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.generator_use import GeneratorUse
+from confman_tui.load.metrics.generator_use import GeneratorUse
+from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import RunOutcome
-from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.capacity import Capacity
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, Reads, Routing

@@ -30,7 +30,7 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdState
 from confman_tui.results.statistics.repeats import runs_of
 from confman_tui.results.task_errors import CHECK as LOCUSTFILE
-from confman_tui.results.thresholds.words import threshold_failure_text
+from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.settings.scenarios import DRILL_NAME
 
 

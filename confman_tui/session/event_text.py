@@ -15,19 +15,9 @@ from confman_tui.checks.reads.finding import format_stale_read, reads_finding
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.health.model import HealthFinding, Problem, Role, Severity
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.faults.node_return import NodeRecovery
+from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results import formatting
-from confman_tui.results.account import (
-    NodeNamer,
-    elected_at,
-    election_cause_text,
-    election_text,
-    fault_text,
-    recovery_cost_text,
-    recovery_steps_text,
-    stalled_writes_text,
-)
 from confman_tui.results.headline import headline
 from confman_tui.results.late_phantoms import late_phantoms_text
 from confman_tui.results.model import RunSeries, ScenarioResult
@@ -39,7 +29,17 @@ from confman_tui.results.tables.sentences import (
     read_routing_text,
     timeout_note,
 )
-from confman_tui.results.thresholds.words import threshold_count_text, threshold_failure_text
+from confman_tui.results.thresholds.text import threshold_count_text, threshold_failure_text
+from confman_tui.results.timeline.run_timeline import (
+    NodeNamer,
+    elected_at,
+    election_cause_text,
+    election_text,
+    fault_text,
+    recovery_cost_text,
+    recovery_steps_text,
+    stalled_writes_text,
+)
 from confman_tui.results.verdict import STOPPED_EARLY, State, verdict_of
 from confman_tui.session.events import (
     CheckEnded,

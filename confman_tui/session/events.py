@@ -9,26 +9,26 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from enum import StrEnum
 
-from confman_tui.checks.reads.judgement import ReadsVerdict, StaleRead
+from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.elections import Election
-from confman_tui.cluster.watch_mode import WatchPace
+from confman_tui.cluster.polling_mode import WatchPace
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
+from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
-from confman_tui.load.saturation import GeneratorBound, GeneratorSample
-from confman_tui.results.cluster_events import ClusterChanged as ClusterChanged
-from confman_tui.results.cluster_events import ElectionMeasured as ElectionMeasured
-from confman_tui.results.cluster_events import FactObserved as FactObserved
-from confman_tui.results.cluster_events import FaultCaused as FaultCaused
-from confman_tui.results.cluster_events import HealthChanged as HealthChanged
-from confman_tui.results.cluster_events import ReturnMeasured as ReturnMeasured
-from confman_tui.results.cluster_events import StreamsSampled as StreamsSampled
-from confman_tui.results.cluster_events import WindowClosed as WindowClosed
-from confman_tui.results.cluster_events import WritesAcknowledged as WritesAcknowledged
 from confman_tui.results.model import DrillEnded as DrillEnded
 from confman_tui.results.model import DrillRound as DrillRound
 from confman_tui.results.model import RunSeries, ScenarioResult, ThresholdResult
+from confman_tui.results.timeline.cluster_events import ClusterChanged as ClusterChanged
+from confman_tui.results.timeline.cluster_events import ElectionMeasured as ElectionMeasured
+from confman_tui.results.timeline.cluster_events import FactObserved as FactObserved
+from confman_tui.results.timeline.cluster_events import FaultCaused as FaultCaused
+from confman_tui.results.timeline.cluster_events import HealthChanged as HealthChanged
+from confman_tui.results.timeline.cluster_events import ReturnMeasured as ReturnMeasured
+from confman_tui.results.timeline.cluster_events import StreamsSampled as StreamsSampled
+from confman_tui.results.timeline.cluster_events import WindowClosed as WindowClosed
+from confman_tui.results.timeline.cluster_events import WritesAcknowledged as WritesAcknowledged
 from confman_tui.settings.fault_kinds import FaultKind
 from confman_tui.settings.scenarios import KEEPALIVE_S, Reads
 from confman_tui.settings.volume import Volume

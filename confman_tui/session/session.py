@@ -13,7 +13,7 @@ from functools import partial
 from typing import Any
 
 from confman_tui.clients.addresses import port_of
-from confman_tui.clients.api import UnknownSystemError
+from confman_tui.clients.errors import UnknownSystemError
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.clock import Clock, now
@@ -22,19 +22,19 @@ from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.files.output_folder import check_writable
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.thresholds.asked import planned_scenarios, runnable_names, workload_of
+from confman_tui.results.thresholds.selection import planned_scenarios, runnable_names, workload_of
+from confman_tui.session.cluster_access.connect_errors import environment_hint
+from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo, start_demo
+from confman_tui.session.cluster_access.data_hashes import compare_again, with_data_compared
+from confman_tui.session.cluster_access.identify import find_cluster
+from confman_tui.session.cluster_access.one_cluster import refuse_contradictions
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.session.exit_reasons import ExitReasons
-from confman_tui.session.patience import ShutdownDeadline
 from confman_tui.session.saving.amending import add_late_phantoms
 from confman_tui.session.saving.late_writes import LateCheck
-from confman_tui.session.saving.run_keeping import RunSaver
 from confman_tui.session.saving.run_recorder import ScenarioRun
-from confman_tui.session.target.connect_errors import environment_hint
-from confman_tui.session.target.connection import ClusterConnection, MakeDemo, start_demo
-from confman_tui.session.target.data_hashes import compare_again, with_data_compared
-from confman_tui.session.target.identify import find_cluster
-from confman_tui.session.target.one_cluster import refuse_contradictions
+from confman_tui.session.saving.run_saver import RunSaver
+from confman_tui.session.shutdown_deadline import ShutdownDeadline
 from confman_tui.session.workers import SETTLE_S, WorkerWait, worker_plan
 from confman_tui.settings import Settings, volume
 from confman_tui.settings.setting import MONITORING

@@ -18,6 +18,8 @@ from confman_tui.core.clock import now
 from confman_tui.faults.confirmation import preview_drill
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
+from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo
+from confman_tui.session.cluster_access.data_hashes import show_comparison
 from confman_tui.session.events import Phase, PhaseChanged, Sink
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import changes
@@ -26,8 +28,6 @@ from confman_tui.session.running.capacity_search import run_capacity
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session
-from confman_tui.session.target.connection import ClusterConnection, MakeDemo
-from confman_tui.session.target.data_hashes import show_comparison
 from confman_tui.session.watch.watching import session_for
 from confman_tui.settings import Settings
 from confman_tui.settings.volume import Volume

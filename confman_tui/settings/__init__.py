@@ -1,8 +1,8 @@
 """Settings: combines flags, environment, settings file and defaults into one frozen `Settings`."""
 
 from confman_tui.settings.options import Settings
-from confman_tui.settings.origins import Origin, Rank
 from confman_tui.settings.resolution import ResolvedSettings, check_keys, from_fields, resolve
+from confman_tui.settings.sources.origins import Origin, Rank
 from confman_tui.settings.values import Verify
 
 __all__ = ["Origin", "Rank", "ResolvedSettings", "Settings", "Verify", "check_keys", "from_fields", "resolve"]

@@ -15,7 +15,6 @@ from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.options.load import CAPACITY_SCENARIO, TRIAL_S
-from confman_tui.settings.origins import Draft, Origin, Rank
 from confman_tui.settings.scenarios import Reads, Routing
 from confman_tui.settings.setting import (
     BENCH,
@@ -30,6 +29,7 @@ from confman_tui.settings.setting import (
     SWEEP,
     WORKER,
 )
+from confman_tui.settings.sources.origins import Draft, Origin, Rank
 from confman_tui.settings.workload_file import load_workload
 from confman_tui.systems import CONFMAN, ETCD
 

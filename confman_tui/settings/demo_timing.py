@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from confman_tui.core.errors import UsageError
-from confman_tui.settings.origins import Draft
+from confman_tui.settings.sources.origins import Draft
 from confman_tui.systems import ETCD
 
 MIN_HEARTBEATS = 5

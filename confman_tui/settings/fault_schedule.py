@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from random import Random
 
 from confman_tui.core.quorum import quorum_of
-from confman_tui.core.saved_text import decode_text
+from confman_tui.core.text_encoding import decode_text
 from confman_tui.settings.fault_kinds import ALL_FAULTS, ENDS_PROCESS, ONE_WAY, REMOVES_NODE, UNDONE_BY, FaultKind
 from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.values import file, quote_input, seconds

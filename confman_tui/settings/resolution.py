@@ -11,13 +11,14 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.core.errors import UsageError
-from confman_tui.settings import settings_file, values
+from confman_tui.settings import values
 from confman_tui.settings.consistency import make_consistent
 from confman_tui.settings.options import SETTINGS, Settings
-from confman_tui.settings.origins import Draft, Origin, Rank
 from confman_tui.settings.setting import BENCH, CLEAN, Setting
-from confman_tui.settings.settings_file import FileSettings
-from confman_tui.settings.sources import Flags, origins_of
+from confman_tui.settings.sources import settings_file
+from confman_tui.settings.sources.origins import Draft, Origin, Rank
+from confman_tui.settings.sources.precedence import Flags, origins_of
+from confman_tui.settings.sources.settings_file import FileSettings
 from confman_tui.settings.themes import THEMES
 from confman_tui.settings.values import closest, quote_input
 

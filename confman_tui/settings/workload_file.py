@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import scenarios, values
 from confman_tui.settings.scenarios import Routing, Scenario
-from confman_tui.settings.settings_file import read_toml
+from confman_tui.settings.sources.settings_file import read_toml
 from confman_tui.settings.workload import (
     MAX_KEYS,
     MAX_LEASES,

@@ -17,7 +17,7 @@ from textual.screen import Screen
 
 from confman_tui.checks.durability.finding import violations_text
 from confman_tui.results.late_phantoms import late_phantoms_text
-from confman_tui.results.thresholds.words import threshold_failure_text
+from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.session import event_text
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import (
@@ -38,23 +38,23 @@ from confman_tui.session.events import (
     ThresholdsChanged,
     VerificationEnded,
 )
-from confman_tui.tui import updates
+from confman_tui.tui.actions.command_palette import ActionProvider
 from confman_tui.tui.actions.dialogs import DialogActions
 from confman_tui.tui.actions.faults import FaultActions
 from confman_tui.tui.actions.history import HistoryActions
-from confman_tui.tui.actions.leaving import QuitActions
+from confman_tui.tui.actions.quitting import QuitActions
 from confman_tui.tui.actions.runs import RunActions
 from confman_tui.tui.actions.view import ViewActions
 from confman_tui.tui.base_app import GRAPH_WAIT_S, Panes
-from confman_tui.tui.command_palette import ActionProvider
 from confman_tui.tui.keys.availability import why_unavailable
 from confman_tui.tui.keys.hints import CHOOSE_RUN
 from confman_tui.tui.keys.table import LIVE, RUN_PREFIX, Action, KeyTable, display
 from confman_tui.tui.lag import LagMeter
-from confman_tui.tui.log import deferred_text
 from confman_tui.tui.mailbox import EventsArrived, QuitRequested
-from confman_tui.tui.run_fit import WindowFitter
 from confman_tui.tui.start_options import UiOptions
+from confman_tui.tui.state import updates
+from confman_tui.tui.state.event_log import deferred_text
+from confman_tui.tui.state.window_fitter import WindowFitter
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.keybar import KeyBar
 from confman_tui.tui.widgets.scenario_table import ScenarioTable

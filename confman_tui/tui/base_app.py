@@ -13,14 +13,12 @@ from textual.notifications import SeverityLevel
 from textual.screen import Screen
 from textual.types import CSSPathType
 
-from confman_tui.cluster.watched import WatchSummary
+from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.settings.scenarios import CATALOGUE
-from confman_tui.tui import terminal
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.frame import Frame
 from confman_tui.tui.history.history import History
 from confman_tui.tui.keys.availability import KeyContext
 from confman_tui.tui.keys.hints import KeyHint, hints, start_keys
@@ -30,7 +28,9 @@ from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import Mailbox
 from confman_tui.tui.screens.dashboard import Dashboard
 from confman_tui.tui.start_options import UiOptions
-from confman_tui.tui.state import UiState, initial_state
+from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.ui_state import UiState, initial_state
+from confman_tui.tui.terminal import capabilities
 from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import CrashKeepingApp, write_only_changes
 
@@ -61,7 +61,7 @@ class BaseApp(CrashKeepingApp):
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
         options = replace(options, keymap=check_keymap(options.keymap))
-        terminal.drop_misleading_variables(os.environ)
+        capabilities.drop_misleading_variables(os.environ)
         super().__init__()
         self.session = session
         self.options = options
@@ -116,9 +116,9 @@ class BaseApp(CrashKeepingApp):
 
     def copy(self, text: str, what: str) -> None:
         """Copy the text to the clipboard, and report the outcome in a toast that calls the text ``what``."""
-        if terminal.copy_via_tmux(text):
+        if capabilities.copy_via_tmux(text):
             self.toast(f"Copied: {what}")
-        elif terminal.has_no_clipboard():
+        elif capabilities.has_no_clipboard():
             self.toast("This terminal has no clipboard for programs.", "warning")
         else:
             self.copy_to_clipboard(text)

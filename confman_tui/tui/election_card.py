@@ -9,14 +9,14 @@ from textual.content import Content
 
 from confman_tui.checks.client_stall import worst_stall
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.results.account import stalled_writes_text
-from confman_tui.results.tables import election_words
+from confman_tui.results.tables import election_text
+from confman_tui.results.timeline.run_timeline import stalled_writes_text
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean, fit, wrap
 
-STEPS = tuple((word, glyph, field) for (field, word), glyph in zip(election_words.STEPS, "░▒▓█▃", strict=True))
+STEPS = tuple((word, glyph, field) for (field, word), glyph in zip(election_text.STEPS, "░▒▓█▃", strict=True))
 """For each step: its name, the glyph that fills the bar up to the step, and its field of `Election`."""
 MAX_BAR_WIDTH = 72
 _LAST_STEP = STEPS[-1][0]
@@ -60,7 +60,7 @@ def bar(
 ) -> Content:
     """Draw the steps to scale: ``width`` cells stand for ``full_bar_s`` or, if that is 0, for the whole election. An
     ongoing election's bar extends to ``now``."""
-    ends = [(STEPS[place][:2], end) for place, end in election_words.step_ends(election).items()]
+    ends = [(STEPS[place][:2], end) for place, end in election_text.step_ends(election).items()]
     if now is not None:
         ends.append((awaited_step(election), max([now - election.origin, *(after for _, after in ends)])))
     whole = full_bar_s or max((after for _, after in ends), default=0.0)
@@ -108,7 +108,7 @@ def step_lines(
 
 
 def cause(election: Election, names: Mapping[str, str]) -> str:
-    return election_words.short_cause(election, lambda node: name_of(node, names))
+    return election_text.short_cause(election, lambda node: name_of(node, names))
 
 
 def outcome(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:

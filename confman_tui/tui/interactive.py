@@ -10,10 +10,10 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from confman_tui.core import errors, signals
-from confman_tui.core.lacking import exit_reason_of
-from confman_tui.load.locust_setup import prepare_locust
+from confman_tui.core.local_limits import exit_reason_of
+from confman_tui.load.locust_support.locust_setup import prepare_locust
+from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.session_thread import SessionThread
-from confman_tui.session.target.connection import MakeDemo
 from confman_tui.settings import ResolvedSettings, check_keys, themes
 from confman_tui.settings.options.load import TRIAL_S
 from confman_tui.settings.setting import WATCH
@@ -38,7 +38,7 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
     prepare_locust()
     from confman_tui.tui.app import ConfmanApp
     from confman_tui.tui.keys.table import binding_ids
-    from confman_tui.tui.run_screen import run_and_report
+    from confman_tui.tui.run_app import run_and_report
     from confman_tui.tui.start_options import UiOptions
 
     check_keys(resolved, binding_ids())
@@ -96,7 +96,7 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
 
 def _final_exit_code(app: ConfmanApp, session: SessionThread, *, ended: bool) -> int:
     """Print what went wrong, and return the exit code. ``ended`` says whether the session has ended."""
-    from confman_tui.tui.run_screen import report_exit_code
+    from confman_tui.tui.run_app import report_exit_code
 
     reasons = app.state.exit_reasons
     if not ended:

@@ -34,7 +34,7 @@ from textual.style import Style as VisualStyle
 from textual.widget import MountError, Widget
 
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED
-from confman_tui.tui.escape_codes import SegmentWriter
+from confman_tui.tui.terminal.escape_codes import SegmentWriter
 
 try:
     from textual._compositor import Compositor, CompositorUpdate

@@ -9,8 +9,8 @@ import secrets
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Protocol
 
-from confman_tui.clients.api import WriteAttempt
-from confman_tui.cluster.watch_mode import PROBE_TIMEOUT_S
+from confman_tui.clients.errors import WriteAttempt
+from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S
 from confman_tui.core.clock import Clock, now
 from confman_tui.history.operation import Kind, Operation, OperationSink
 from confman_tui.history.write_outcome import WriteOutcome, value_digest

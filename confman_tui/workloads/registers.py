@@ -8,8 +8,8 @@ import re
 from collections.abc import Callable, Sequence
 from itertools import cycle
 
-from confman_tui.clients.api import UnreachableError
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import UnreachableError
 from confman_tui.cluster.states import PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError

@@ -13,7 +13,7 @@ import json
 from pathlib import Path
 
 from confman_tui.load.engine import Engine
-from confman_tui.load.locust_setup import prepare_locust
+from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 from confman_tui.settings.scenarios import Target
 from confman_tui.settings.workload import Workload

@@ -111,10 +111,10 @@ class FedEngine:
         from locust.event import Events
 
         from confman_tui.load import context
-        from confman_tui.load.locust_csv import CsvFiles
-        from confman_tui.load.recorder import Recorder
+        from confman_tui.load.locust_support.locust_csv import CsvFiles
+        from confman_tui.load.metrics.recorder import Recorder
+        from confman_tui.load.metrics.totals import RunTotals
         from confman_tui.load.targets import TargetBoard
-        from confman_tui.load.totals import RunTotals
 
         begun = self._clock.now
         locust.stats.__dict__["time"] = SimpleNamespace(time=self._clock)
@@ -130,8 +130,9 @@ class FedEngine:
     async def _outcome(self, plan: Any, on_sample: Any, observer: Any) -> Any:
         from dataclasses import replace
 
-        from confman_tui.load import causes, users
+        from confman_tui.load import users
         from confman_tui.load.run_model import Cause
+        from confman_tui.load.transport import failures
 
         clock, begun = self._clock, self._clock.now
         fire, files, shared, recorder, totals = self._record(plan, observer)
@@ -146,7 +147,7 @@ class FedEngine:
                 node = NODES[number % 3]
                 failure = None
                 if number % FAILED_EVERY == 0:
-                    failure = causes.RequestFailure(Cause.TIMEOUT, "timeout")
+                    failure = failures.RequestFailure(Cause.TIMEOUT, "timeout")
                 is_write = chance.random() < plan.write_share
                 if is_write:
                     write = shared.writes.next()
@@ -229,7 +230,7 @@ def run_plan(kind: str, seconds: int) -> Any:
 def watch_of(cluster: Any) -> Callable[[float, bool], None]:
     """What the session does with the monitor within a second (False) and at its end (True)."""
     from confman_tui.cluster.states import Poll, PollKind
-    from confman_tui.load.saturation import GeneratorSample
+    from confman_tui.load.metrics.saturation import GeneratorSample
 
     def each_second(at: float, whole: bool) -> None:
         cluster.monitor.drain()
@@ -252,10 +253,10 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
     from confman_tui.headless import Printer
     from confman_tui.results.files.summary import json_document
     from confman_tui.results.tables.results_table import results_table
+    from confman_tui.session.cluster_access.connection import ClusterConnection
+    from confman_tui.session.cluster_access.identify import ClusterFound
     from confman_tui.session.events import ScenarioStarted
     from confman_tui.session.saving.run_recorder import ScenarioRun
-    from confman_tui.session.target.connection import ClusterConnection
-    from confman_tui.session.target.identify import ClusterFound
     from confman_tui.settings import resolve
 
     clock = Time()
@@ -302,7 +303,7 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
 
 def child(kind: str, seconds: int, rate: int, verified: int) -> None:
     """One kind of run, in this process."""
-    from confman_tui.load.locust_setup import prepare_locust
+    from confman_tui.load.locust_support.locust_setup import prepare_locust
 
     prepare_locust()
     print(json.dumps(asyncio.run(feed(kind, seconds, rate, verified))))

@@ -11,8 +11,8 @@ from locust import events
 
 from confman_tui.core.clock import now
 from confman_tui.load import context
-from confman_tui.load.recorder import Recorder
-from confman_tui.load.totals import RunTotals
+from confman_tui.load.metrics.recorder import Recorder
+from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.users import MixedUser, ReadUser, WriteUser
 
 __all__ = ["MixedUser", "ReadUser", "WriteUser"]

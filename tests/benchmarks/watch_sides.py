@@ -19,7 +19,7 @@ from typing import Any
 
 import psutil
 
-from confman_tui.load.histogram import decode
+from confman_tui.load.metrics.histogram import decode
 from confman_tui.settings.scenarios import Scenario, Target, by_name
 from confman_tui.systems import SYSTEMS
 from tests.benchmarks.cluster_under_test import KEY_VARIABLE, NAMESPACES, SIZE, ClusterUnderTest

@@ -18,9 +18,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from confman_tui.clients.metrics.activity import NodeScrape
+from confman_tui.cluster.polling_mode import WatchPace
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.cluster.watch_mode import WatchPace
-from confman_tui.cluster.watched import WatchSummary
+from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.session.event_log.recording import EVENTS, Recording
@@ -34,9 +34,9 @@ from confman_tui.session.events import (
     WatchModeChanged,
 )
 from confman_tui.settings.scenarios import CATALOGUE
-from confman_tui.tui import updates
 from confman_tui.tui.history.history import History
-from confman_tui.tui.state import initial_state
+from confman_tui.tui.state import updates
+from confman_tui.tui.state.ui_state import initial_state
 from tests.benchmarks.memory import peak_mb
 from tests.support import result_samples, screen_story
 from tests.support.screen_story import NODES, START

@@ -18,7 +18,7 @@ from pathlib import Path
 from hdrh.histogram import HdrHistogram
 from hdrh.log import HistogramLogReader
 
-from confman_tui.load.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
+from confman_tui.load.metrics.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
 
 STRETCH_S = 3.0
 """Of each way, in each round."""

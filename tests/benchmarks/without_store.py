@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.__main__ import main
-from confman_tui.session.saving.run_keeping import RunSaver
+from confman_tui.session.saving.run_saver import RunSaver
 
 
 def begin_run(*_: object, **__: object) -> None:

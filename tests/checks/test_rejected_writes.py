@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from confman_tui.checks.recorder import HistoryRecorder
-from confman_tui.load.causes import failure_from_response
+from confman_tui.load.transport.failures import failure_from_response
 from confman_tui.systems import SYSTEMS
 from tests.support.operations import put
 

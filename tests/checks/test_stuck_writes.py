@@ -1,6 +1,6 @@
 """Writes that hang at a follower long after others pass again are counted apart from the time without writes."""
 
-from confman_tui.checks.stuck_writes import SlowWrite, StalledWriteCounter
+from confman_tui.checks.stalled_writes import SlowWrite, StalledWriteCounter
 from tests.support import result_samples
 
 A, B = "http://127.0.0.1:1", "http://127.0.0.1:2"

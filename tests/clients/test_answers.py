@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.clients.answers import NodeResponse, error_of
+from confman_tui.clients.responses import NodeResponse, error_of
 from confman_tui.systems import SYSTEMS
 
 

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import trustme
 
-from confman_tui.clients.certificates import CLIENT_CERTIFICATE, read_expiries
+from confman_tui.clients.discovery.certificates import CLIENT_CERTIFICATE, read_expiries
 from confman_tui.clients.tls import TlsOptions
 
 EXPIRED, GENERALIZED_TIME = datetime(2020, 1, 2, 3, 4, tzinfo=UTC), datetime(2055, 6, 7, tzinfo=UTC)

@@ -4,7 +4,8 @@ import json
 
 import pytest
 
-from confman_tui.clients.api import (
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import (
     KeyReadOnlyError,
     KeyRefusedError,
     NoLeaderError,
@@ -15,7 +16,6 @@ from confman_tui.clients.api import (
     UnknownSystemError,
     UnreachableError,
 )
-from confman_tui.clients.client import ClusterClient
 from confman_tui.cluster.states import PollKind
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_outcome import WriteOutcome

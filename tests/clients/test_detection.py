@@ -5,7 +5,7 @@ import ssl
 
 import pytest
 
-from confman_tui.clients.detection import find_system
+from confman_tui.clients.discovery.detection import find_system
 from confman_tui.clients.tls import plain_context
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems import CONFMAN, SYSTEMS

@@ -11,14 +11,14 @@ from typing import Any
 import pytest
 
 from confman_tui.clients import bounds
-from confman_tui.clients.api import (
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import (
     OversizedError,
     RedirectedAgainError,
     RedirectedAwayError,
     UnknownSystemError,
     UnreachableError,
 )
-from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.cluster.states import PollKind
 from confman_tui.cluster.view import ViewMachine

@@ -5,8 +5,8 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.clients.api import KeyReadOnlyError, KeyRefusedError
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import KeyReadOnlyError, KeyRefusedError
 from confman_tui.clients.policy import LOGIN_INTERVAL_S, Credentials, Login, NextAction, RequestPolicy
 from confman_tui.systems.interface import Access, Account, Meaning
 from tests.support.hostile_servers import HostileServer, http

@@ -7,8 +7,8 @@ import ssl
 
 import pytest
 
-from confman_tui.clients.api import UnreachableError
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import UnreachableError
 from confman_tui.clients.tls import MACHINE_CAS, TlsOptions, context_for, make_context, needs_tls
 from confman_tui.cluster.states import PollKind
 from confman_tui.core.errors import UsageError

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.election_cause import (
+from confman_tui.cluster.election_analysis.cause import (
     GONE_S,
     LOOK_BACK_S,
     TOO_LATE_S,

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.downtime.gaps import WriteStream
-from confman_tui.cluster.election_meter import ElectionMeter
+from confman_tui.cluster.election_analysis.meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.cluster.view import ViewMachine

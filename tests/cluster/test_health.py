@@ -11,7 +11,7 @@ from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
-from confman_tui.cluster.watched import WatchSummary
+from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.results.tables.health_tables import health_headline
 from confman_tui.systems.etcd_health import LIMITS, vitals_of
 from confman_tui.systems.vitals import Vitals

@@ -12,7 +12,7 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from confman_tui.clients.detection import find_system
+from confman_tui.clients.discovery.detection import find_system
 from confman_tui.cluster.polling import Poller, _NodePoller, parse_response
 from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
 from confman_tui.core.clock import now

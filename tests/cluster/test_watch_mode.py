@@ -6,8 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.cluster.states import ClusterView, NodeState, NodeView, Poll, PollKind
-from confman_tui.cluster.watch_mode import (
+from confman_tui.cluster.polling_mode import (
     FAST_PROBE_S,
     PROBE_IDLE_S,
     PollingMode,
@@ -16,6 +15,7 @@ from confman_tui.cluster.watch_mode import (
     all_follow_leader,
     late_write_s,
 )
+from confman_tui.cluster.states import ClusterView, NodeState, NodeView, Poll, PollKind
 
 A, B, C = NODES = ("http://a:1", "http://b:1", "http://c:1")
 

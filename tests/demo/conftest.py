@@ -2,7 +2,7 @@ import os
 
 import pytest
 
-from confman_tui.demo.journal import NodeJournal
+from confman_tui.demo.storage.journal import NodeJournal
 
 
 @pytest.fixture(autouse=True)

@@ -17,16 +17,16 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from pysyncobj.config import SERIALIZER_STATE
 
-from confman_tui.demo import journal_file, log_entries, meta
-from confman_tui.demo.disk import DamagedError
-from confman_tui.demo.journal import NodeJournal
-from confman_tui.demo.journal_file import HEAD_BYTES, MAGIC, encode_mark, encode_record
-from confman_tui.demo.meta import Meta
-from confman_tui.demo.snapshot import Snapshots
-from confman_tui.demo.snapshot_file import MAGIC as SNAPSHOT_MAGIC
-from confman_tui.demo.snapshot_file import Head, SnapshotWriter
-from confman_tui.demo.storage import open_storage
-from confman_tui.demo.store import Store
+from confman_tui.demo.storage import journal_file, log_entries, meta
+from confman_tui.demo.storage.disk import DamagedError
+from confman_tui.demo.storage.journal import NodeJournal
+from confman_tui.demo.storage.journal_file import HEAD_BYTES, MAGIC, encode_mark, encode_record
+from confman_tui.demo.storage.meta import Meta
+from confman_tui.demo.storage.snapshot import Snapshots
+from confman_tui.demo.storage.snapshot_file import MAGIC as SNAPSHOT_MAGIC
+from confman_tui.demo.storage.snapshot_file import Head, SnapshotWriter
+from confman_tui.demo.storage.startup import open_storage
+from confman_tui.demo.storage.store import Store
 from tests.support.demo_snapshots import command, write_snapshot
 
 sizes = st.lists(st.integers(0, 80), min_size=1, max_size=8)
@@ -152,7 +152,7 @@ def test_where_nothing_can_be_mapped_the_mark_is_written(monkeypatch):
     def refuse(*_):
         raise OSError(19, "No such device")
 
-    monkeypatch.setattr("confman_tui.demo.journal_file.mmap.mmap", refuse)
+    monkeypatch.setattr("confman_tui.demo.storage.journal_file.mmap.mmap", refuse)
     with folder_with(log_of([5, 6, 7])) as folder:
         file = folder / "journal"
         journal = NodeJournal(folder)

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.demo import body, dotnet
+from confman_tui.demo.server import body, dotnet
 
 
 @pytest.mark.parametrize(

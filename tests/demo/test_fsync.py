@@ -5,12 +5,12 @@ from contextlib import asynccontextmanager
 import pytest
 from pysyncobj.node import Node
 
-from confman_tui.demo import disk
-from confman_tui.demo.journal import NodeJournal
-from confman_tui.demo.raft import RaftNode
-from confman_tui.demo.raft_model import RaftSettings, WriteResult
-from confman_tui.demo.snapshot import Snapshots
-from confman_tui.demo.store import Store
+from confman_tui.demo.raft.model import RaftSettings, WriteResult
+from confman_tui.demo.raft.node import RaftNode
+from confman_tui.demo.storage import disk
+from confman_tui.demo.storage.journal import NodeJournal
+from confman_tui.demo.storage.snapshot import Snapshots
+from confman_tui.demo.storage.store import Store
 from tests.support.demo_snapshots import command, written
 from tests.support.waiting import until
 
@@ -107,7 +107,7 @@ async def raft_node(folder, monkeypatch, *, fsync, peers=()):
 @pytest.fixture
 def order(happened, monkeypatch):
     """The same with what the node sends to `node-2`, which takes everything."""
-    from confman_tui.demo.links import Links
+    from confman_tui.demo.raft.links import Links
 
     def send(links, node, message):
         links.before_sending(Node("node-2"), message)
@@ -161,7 +161,7 @@ async def test_a_follower_syncs_before_it_answers_and_before_it_votes(tmp_path, 
 async def test_a_node_that_could_not_take_the_leaders_snapshot_is_not_ready(tmp_path, monkeypatch, order):
     import httpx
 
-    from confman_tui.demo.api import application
+    from confman_tui.demo.server.api import application
     from tests.support.demo_client import ADMIN
 
     async with raft_node(tmp_path, monkeypatch, fsync=False, peers=("node-2", "node-3")) as node:

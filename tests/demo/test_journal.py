@@ -10,12 +10,12 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 from pysyncobj.config import SERIALIZER_STATE
 
-from confman_tui.demo.disk import DamagedError
-from confman_tui.demo.journal import NodeJournal, RaftEntry
-from confman_tui.demo.journal_file import encode_record
-from confman_tui.demo.snapshot import SLICE_CHARACTERS, SLICE_ROWS, LastEntries, Snapshots, slices
-from confman_tui.demo.storage import align_journal
-from confman_tui.demo.store import Store
+from confman_tui.demo.storage.disk import DamagedError
+from confman_tui.demo.storage.journal import NodeJournal, RaftEntry
+from confman_tui.demo.storage.journal_file import encode_record
+from confman_tui.demo.storage.snapshot import SLICE_CHARACTERS, SLICE_ROWS, LastEntries, Snapshots, slices
+from confman_tui.demo.storage.startup import align_journal
+from confman_tui.demo.storage.store import Store
 from tests.support.demo_snapshots import command, write_snapshot, written
 
 X, Y = (command("x"), 1, 1), (command("y"), 2, 1)
@@ -217,7 +217,7 @@ async def test_writes_meanwhile_are_not_in_the_snapshot(tmp_path):
 
 
 async def test_a_snapshot_travels_in_parts_and_a_lost_part_spoils_it(tmp_path, monkeypatch):
-    monkeypatch.setattr("confman_tui.demo.snapshot.PART_BYTES", 1000)
+    monkeypatch.setattr("confman_tui.demo.storage.snapshot.PART_BYTES", 1000)
     sender = Snapshots(filled(100), tmp_path / "s")
     assert sender.getTransmissionData("node") is None, "there is none yet"
     sender.serialize((None, Y, X, None), 1)

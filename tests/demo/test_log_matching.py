@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.demo.log_matching import plain_loads, without_known_entries
+from confman_tui.demo.raft.log_matching import plain_loads, without_known_entries
 
 
 def pysyncobj_appends(log, message):

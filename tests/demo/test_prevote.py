@@ -5,9 +5,9 @@ from typing import Any, cast
 import pytest
 from pysyncobj.node import Node
 
-from confman_tui.demo.links import Links
-from confman_tui.demo.prevote import RETRY_INTERVAL_S, PreVote
-from confman_tui.demo.pysyncobj_hacks import SyncObjInternals
+from confman_tui.demo.raft.links import Links
+from confman_tui.demo.raft.prevote import RETRY_INTERVAL_S, PreVote
+from confman_tui.demo.raft.pysyncobj_hacks import SyncObjInternals
 
 
 class FakeInside:

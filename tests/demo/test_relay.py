@@ -8,8 +8,8 @@ import time
 import psutil
 import pytest
 
-from confman_tui.demo.etcd_links import EtcdLinks
-from confman_tui.demo.relay import MAX_HELD_BYTES
+from confman_tui.demo.processes.etcd_links import EtcdLinks
+from confman_tui.demo.processes.relay import MAX_HELD_BYTES
 from confman_tui.faults.control import FaultRefusedError
 from tests.support.waiting import DEADLINE_S, wait_for
 

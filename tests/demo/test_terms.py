@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
-from confman_tui.demo.links import Links
-from confman_tui.demo.pysyncobj_hacks import clock
-from confman_tui.demo.raft import RaftNode
-from confman_tui.demo.raft_model import RaftSettings
-from confman_tui.demo.store import Store
+from confman_tui.demo.raft.links import Links
+from confman_tui.demo.raft.model import RaftSettings
+from confman_tui.demo.raft.node import RaftNode
+from confman_tui.demo.raft.pysyncobj_hacks import clock
+from confman_tui.demo.storage.store import Store
 from tests.support.waiting import until
 
 

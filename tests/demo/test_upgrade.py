@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.demo import disk
-from confman_tui.demo.datafolder import DataFolder
-from confman_tui.demo.storage import open_storage
-from confman_tui.demo.store import Store
-from confman_tui.demo.supervisor import DemoCluster
+from confman_tui.demo.processes.data_folder import DataFolder
+from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.storage import disk
+from confman_tui.demo.storage.startup import open_storage
+from confman_tui.demo.storage.store import Store
 from tests.support.demo_client import ask, wait_agreed
 
 STORED = Path(__file__).parent.parent / "data" / "stored"

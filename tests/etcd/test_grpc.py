@@ -9,14 +9,14 @@ import httpx
 import pytest
 import trustme
 
-from confman_tui.clients.api import UnreachableError
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.protocols import etcd_protocols
+from confman_tui.clients.discovery.protocols import etcd_protocols
+from confman_tui.clients.errors import UnreachableError
 from confman_tui.clients.tls import TlsOptions, make_context
-from confman_tui.demo.etcd import EtcdCluster
-from confman_tui.load.causes import failure_from_error
-from confman_tui.load.connection import ClientOptions
-from confman_tui.load.grpc_client import GrpcClient
+from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.load.transport.failures import failure_from_error
+from confman_tui.load.transport.grpc_client import GrpcClient
+from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.systems.interface import Access, Request
 from tests.support.etcd_members import etcd_members
 from tests.support.program import SUITE, run

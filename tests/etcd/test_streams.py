@@ -13,7 +13,7 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.checks.watches import check_watches
 from confman_tui.clients.client import ClusterClient
 from confman_tui.core.clock import now
-from confman_tui.demo.etcd import EtcdCluster
+from confman_tui.demo.processes.etcd import EtcdCluster
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind
 from confman_tui.history.stream_records import announcement

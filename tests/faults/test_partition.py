@@ -4,9 +4,9 @@ import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
-from confman_tui.faults.users_nodes import ExternalNodes
 from confman_tui.session.running.fault_conductor import nodes_of_step, peer_of_step
 from confman_tui.settings import resolve
 from confman_tui.settings.fault_kinds import FaultKind

@@ -5,8 +5,8 @@ import pytest
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.view import ViewMachine
-from confman_tui.faults.node_return import NodeRecovery
-from confman_tui.faults.return_meter import ATTRIBUTION_WINDOW_S, STEPS_LIMIT_S, RecoveryTimer
+from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.faults.recovery_timer import ATTRIBUTION_WINDOW_S, STEPS_LIMIT_S, RecoveryTimer
 from confman_tui.history.write_outcome import WriteOutcome
 from tests.support.operations import register_read, register_write
 from tests.support.timelines import FAST, NODES, answer

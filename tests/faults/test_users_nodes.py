@@ -9,10 +9,10 @@ import sys
 import psutil
 import pytest
 
-from confman_tui.faults import local_process, users_nodes
+from confman_tui.faults import external_nodes, local_process
 from confman_tui.faults.control import FaultRefusedError, NodeControl
+from confman_tui.faults.external_nodes import PREPARED_S, ExternalNodes
 from confman_tui.faults.local_process import Listener, find_listener, format_command
-from confman_tui.faults.users_nodes import PREPARED_S, ExternalNodes
 from confman_tui.settings.fault_kinds import FaultKind
 from confman_tui.settings.fault_means import FAULT_CMD_KINDS as COMMANDED_KINDS
 from confman_tui.settings.fault_means import FaultMeans
@@ -64,9 +64,9 @@ def test_a_prepared_fault_needs_no_search(control, monkeypatch):
         searched.append(node)
         return find_listener(node)
 
-    monkeypatch.setattr(users_nodes, "find_listener", search)
+    monkeypatch.setattr(external_nodes, "find_listener", search)
     times = iter([100.0, 100.0 + PREPARED_S, 200.0, 200.1 + PREPARED_S, 300.0])
-    monkeypatch.setattr(users_nodes, "monotonic", lambda: next(times))
+    monkeypatch.setattr(external_nodes, "monotonic", lambda: next(times))
     with listener() as (node, process):
         for searches in (1, 3):
             control.prepare(node)
@@ -90,7 +90,7 @@ def test_close_resumes_what_is_paused():
 
 DRIVER = """
 import sys, time
-from confman_tui.faults.users_nodes import ExternalNodes
+from confman_tui.faults.external_nodes import ExternalNodes
 control = ExternalNodes()
 control.pause(sys.argv[1])
 print(control.guard.pid, flush=True)
@@ -215,7 +215,7 @@ def test_one_that_started_the_program():
         "import socket, subprocess, sys\n"
         "server = socket.create_server(('127.0.0.1', 0))\n"
         "node = f'http://127.0.0.1:{server.getsockname()[1]}'\n"
-        "inner = 'import sys; from confman_tui.faults.users_nodes import UsersNodes as C; '\n"
+        "inner = 'import sys; from confman_tui.faults.external_nodes import UsersNodes as C; '\n"
         "inner += 'C().kill(sys.argv[1])'\n"
         "done = subprocess.run([sys.executable, '-c', inner, node], capture_output=True, text=True)\n"
         "print(done.stderr[-300:])\n"
@@ -383,7 +383,7 @@ def test_a_long_command_line_is_cut():
 NODE = "http://10.0.0.7:2379"
 COMMANDED = """
 import sys, time
-from confman_tui.faults.users_nodes import ExternalNodes
+from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.settings.fault_means import FaultKind, FaultMeans
 commands = {FaultKind.PAUSE: sys.argv[1] + " pause {port}", FaultKind.RESUME: sys.argv[1] + " resume {port}"}
 ExternalNodes((sys.argv[2],), FaultMeans(commands=commands)).pause(sys.argv[2])

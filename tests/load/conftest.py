@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import pytest
 
 from confman_tui.load.engine import Engine
-from confman_tui.load.locust_setup import prepare_locust
+from confman_tui.load.locust_support.locust_setup import prepare_locust
 from tests.support.confman_server import Server
 from tests.support.waiting import DEADLINE_S
 

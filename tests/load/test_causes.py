@@ -7,8 +7,8 @@ import ssl
 import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load import causes
 from confman_tui.load.run_model import Cause
+from confman_tui.load.transport import failures
 from confman_tui.settings.scenarios import Target
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import Meaning, Outcome
@@ -93,7 +93,7 @@ def test_a_refused_key_is_a_write_that_did_not_happen(engine, server, key):
 
 def test_a_servers_text_is_made_harmless_and_bounded():
     body = b'{"title":"\\u001b[2J[red]' + b"x" * 500 + b'"}'
-    failure = causes.failure_from_response(500, CONFMAN.outcome(500, body), ":6200")
+    failure = failures.failure_from_response(500, CONFMAN.outcome(500, body), ":6200")
     assert failure.text.startswith("500 from :6200: [2J[red]xxx")
     assert len(failure.text) < 100
     assert failure.text.isprintable()
@@ -131,7 +131,7 @@ def test_a_server_that_makes_up_texts_fills_neither_memory_nor_files(engine, ser
     ],
 )
 def test_errors_are_described_without_addresses(error, cause):
-    failure = causes.failure_from_error(error)
+    failure = failures.failure_from_error(error)
     assert failure.cause is cause
     assert "http" not in failure.text
     assert "secret" not in repr(failure) + str(failure)
@@ -141,5 +141,5 @@ def test_errors_are_described_without_addresses(error, cause):
     ("status", "grpc", "text"), [(503, False, "503 no leader"), (500, False, "no leader"), (503, True, "no leader")]
 )
 def test_a_failure_is_called_503_only_if_that_was_its_http_status(status, grpc, text):
-    failure = causes.failure_from_response(status, Outcome(Meaning.NO_LEADER, True, ""), ":8500", grpc=grpc)
+    failure = failures.failure_from_response(status, Outcome(Meaning.NO_LEADER, True, ""), ":8500", grpc=grpc)
     assert (failure.text, repr(failure)) == (text, text)

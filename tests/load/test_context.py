@@ -13,7 +13,7 @@ from confman_tui.clients.tls import TlsOptions
 from confman_tui.core.errors import UsageError
 from confman_tui.history.write_outcome import value_digest
 from confman_tui.load.context import RunContext, context_from_variables
-from confman_tui.load.entries import WriteMaker
+from confman_tui.load.operations.reads_and_writes import WriteMaker
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.workloads.data.key_registry import read_registry

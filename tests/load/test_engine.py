@@ -438,7 +438,7 @@ import os, signal, sys, threading
 handler = lambda *_: None
 signal.signal(signal.SIGWINCH, handler)
 from confman_tui.load.engine import Engine
-from confman_tui.load.locust_setup import prepare_locust
+from confman_tui.load.locust_support.locust_setup import prepare_locust
 assert "locust" not in sys.modules and "gevent" not in sys.modules
 prepare_locust()
 assert signal.getsignal(signal.SIGWINCH) is handler

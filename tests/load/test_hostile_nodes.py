@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.load.metrics.saturation import GeneratorBoundDetector
 from confman_tui.load.run_model import Cause, SecondSample
-from confman_tui.load.saturation import GeneratorBoundDetector
 from confman_tui.settings.scenarios import Target
 from confman_tui.workloads.data.seeded_values import seeded_value
 from tests.support.hostile_servers import Asked, HostileServer, drip, endless, honest, http

@@ -8,9 +8,9 @@ import gevent
 import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.connection import ClientOptions
-from confman_tui.load.http_client import Http1Client
 from confman_tui.load.run_model import Cause
+from confman_tui.load.transport.http_client import Http1Client
+from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.settings.scenarios import Target
 from confman_tui.systems.interface import Request
 from tests.support.hostile_servers import HostileServer, http

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.histogram import decode
+from confman_tui.load.metrics.histogram import decode
 from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.settings.scenarios import Target
 from tests.support.load_runs import KEYS, Book, plan, run, wait_until

@@ -11,14 +11,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.core.percentiles import nearest_ranks
-from confman_tui.load.causes import RequestFailure
 from confman_tui.load.context import RunContext
-from confman_tui.load.histogram import LatencyCounts, decode, encode, percentiles_us
-from confman_tui.load.recorder import Recorder
+from confman_tui.load.metrics.histogram import LatencyCounts, decode, encode, percentiles_us
+from confman_tui.load.metrics.recorder import Recorder
+from confman_tui.load.metrics.second_counts import SecondCounts
+from confman_tui.load.metrics.totals import OPENING_S, RunTotals
 from confman_tui.load.run_model import Cause, SecondSample
-from confman_tui.load.second import SecondCounts
 from confman_tui.load.targets import TargetBoard
-from confman_tui.load.totals import OPENING_S, RunTotals
+from confman_tui.load.transport.failures import RequestFailure
 from tests.support.load_runs import plan, second_of
 
 NODES = ("http://127.0.0.1:1", "http://127.0.0.1:2", "http://127.0.0.1:3")

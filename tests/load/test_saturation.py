@@ -7,9 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.load.generator_use import GeneratorUseTotals
-from confman_tui.load.run_model import Cause, RunPlan, SecondSample
-from confman_tui.load.saturation import (
+from confman_tui.load.metrics.generator_use import GeneratorUseTotals
+from confman_tui.load.metrics.saturation import (
     CPU_LIMIT,
     LAG_LIMIT_S,
     GeneratorBoundDetector,
@@ -17,6 +16,7 @@ from confman_tui.load.saturation import (
     GeneratorSample,
     exceeded_limit,
 )
+from confman_tui.load.run_model import Cause, RunPlan, SecondSample
 from confman_tui.settings.scenarios import Target
 from confman_tui.settings.workload import Workload
 

@@ -2,10 +2,10 @@
 
 import pytest
 
+from confman_tui.load.metrics.stalls import StallMeter
+from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.run_model import SecondSample
-from confman_tui.load.stalls import StallMeter
-from confman_tui.load.totals import RunTotals
-from confman_tui.load.workers.merge import SecondsMerger
+from confman_tui.load.workers.master_side.merge import SecondsMerger
 from confman_tui.session.monitors.stall_log import StallLog
 from tests.support.load_runs import plan, second_of
 from tests.support.waiting import DEADLINE_S, wait_for

@@ -15,8 +15,8 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.client import ClusterClient
+from confman_tui.cluster.polling_mode import WatchPace
 from confman_tui.cluster.states import Poll, PollKind
-from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.core.child_process.pipes import encode_message
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError
@@ -258,7 +258,7 @@ import asyncio
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.observer.client import Observer, ObserverOptions
 from confman_tui.core.shared_times import SharedWriteTimes
-from confman_tui.cluster.watch_mode import WatchPace
+from confman_tui.cluster.polling_mode import WatchPace
 
 async def main():
     stamp = SharedWriteTimes()

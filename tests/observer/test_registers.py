@@ -2,7 +2,7 @@
 
 import asyncio
 
-from confman_tui.cluster.watch_mode import WatchPace
+from confman_tui.cluster.polling_mode import WatchPace
 from confman_tui.core.clock import now
 from confman_tui.history.operation import Kind
 from confman_tui.observer.messages import ObserverOptions

@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 import pytest
 
 from confman_tui.checks.recorder import HistoryRecorder
-from confman_tui.cluster.watch_mode import WatchPace
+from confman_tui.cluster.polling_mode import WatchPace
 from confman_tui.core.clock import now
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.observer.client import Observer

@@ -10,7 +10,7 @@ from math import ceil
 import pytest
 
 from confman_tui.core.percentiles import nearest_ranks
-from confman_tui.load.histogram import decode
+from confman_tui.load.metrics.histogram import decode
 from confman_tui.results.formatting import milliseconds
 from tests.support.confman_server import Server
 from tests.support.program import run

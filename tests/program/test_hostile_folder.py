@@ -4,8 +4,8 @@ has a test of its own (`tests/core/test_child_process.py`); what takes long to s
 import pytest
 
 from confman_tui.checks.recorder import HistoryRecorder
+from confman_tui.cluster.polling_mode import WatchPace
 from confman_tui.cluster.states import Poll
-from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.faults.guard import Guard, Task
 from confman_tui.load.engine import Engine

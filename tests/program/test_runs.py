@@ -8,7 +8,7 @@ import sys
 from hdrh.histogram import HdrHistogram
 from hdrh.log import HistogramLogReader
 
-from confman_tui.load.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
+from confman_tui.load.metrics.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
 from confman_tui.results.store.commands import run_runs
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.session.event_log.event_reader import EventsReader

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.load.locust_setup import prepare_locust
+from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.events import Phase
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import resolve

@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind, WriteWindow
-from confman_tui.results.account import IncidentKind, RunTimeline, incidents_of, outage_text
-from confman_tui.results.cluster_events import ElectionMeasured, FaultCaused, WindowClosed, WritesAcknowledged
 from confman_tui.results.model import RunFault
+from confman_tui.results.timeline.cluster_events import ElectionMeasured, FaultCaused, WindowClosed, WritesAcknowledged
+from confman_tui.results.timeline.run_timeline import IncidentKind, RunTimeline, incidents_of, outage_text
 from tests.support.result_samples import NODES, START, election, node_return, result
 
 KILL = Fault(FaultKind.KILL, NODES[0], START + 5, "you")

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.checks.reads.judgement import ReadsVerdict
+from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.cluster.elections import ElectionCause, FaultKind
 from confman_tui.core.errors import EXIT_CODES, ExitReason
 from confman_tui.history.write_verdict import Verification
@@ -20,7 +20,7 @@ from confman_tui.results.headline import headline
 from confman_tui.results.model import DrillEnded, DrillRound
 from confman_tui.results.store.manifest import manifest_from
 from confman_tui.results.tables.drill_table import drill_table, rounds_table
-from confman_tui.results.tables.election_words import election_lines
+from confman_tui.results.tables.election_text import election_lines
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.verdict import label_of, short_reason
 from confman_tui.session.running.drill_rules import DrillPlan, drill_verdict

@@ -12,10 +12,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.load.second import OperationCounts, SecondCounts
-from confman_tui.load.totals import RunTotals
-from confman_tui.load.workers import messages
-from confman_tui.load.workers.merge import SecondsMerger
+from confman_tui.load.metrics.second_counts import OperationCounts, SecondCounts
+from confman_tui.load.metrics.totals import RunTotals
+from confman_tui.load.workers.master_side.merge import SecondsMerger
+from confman_tui.load.workers.protocol import messages
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.formatting import milliseconds
 from confman_tui.results.graphs.of_latency import histogram_graph

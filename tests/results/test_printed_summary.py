@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.watch_mode import WatchPace, WatchUse
+from confman_tui.cluster.polling_mode import WatchPace, WatchUse
 from confman_tui.core.errors import EXIT_NO_CLUSTER, ExitReason
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.saturation import GeneratorBound
+from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.printed_summary import runs_summary
 from confman_tui.session.saving.run_recorder import INTERRUPTED
 from confman_tui.settings.scenarios import GROUPS

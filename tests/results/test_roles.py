@@ -1,7 +1,7 @@
 """Who led in which term."""
 
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.results.roles import LeadershipStart, Roles
+from confman_tui.results.timeline.roles import LeadershipStart, Roles
 
 
 def roles_after(*serving):

@@ -6,13 +6,13 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.load.generator_use import GeneratorUse, MeanAndMax
-from confman_tui.load.saturation import GeneratorBound, GeneratorSample
-from confman_tui.results.contents import results_only
+from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
+from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
 from confman_tui.results.files.timeline_csv import TimelineWriter, generator_bound_mark
+from confman_tui.results.results_only import results_only
 from confman_tui.results.tables.model import WIDTH
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples

@@ -10,10 +10,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.core.errors import UsageError
-from confman_tui.load.saturation import GeneratorBound
-from confman_tui.results.contents import results_only
+from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.files.series_files import save_series, series_document
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
+from confman_tui.results.results_only import results_only
 from confman_tui.results.statistics.series_shape import knee_of, slope_of
 from confman_tui.results.tables.series_table import (
     noise_lines,

@@ -7,7 +7,7 @@ import pytest
 from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
-from confman_tui.load.saturation import GeneratorBound
+from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.session.event_text import Topic, line_of
 from confman_tui.session.events import (
     DeferredRunDropped,

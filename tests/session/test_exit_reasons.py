@@ -7,7 +7,7 @@ import pytest
 from confman_tui.core import errors
 from confman_tui.core.errors import EXIT_CODES, EXIT_ORDER, ExitReason, exit_code_of
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.saturation import GeneratorBound
+from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.model import DrillEnded
 from confman_tui.session.events import Level, NoticeGiven, ScenarioEnded
 from confman_tui.session.exit_reasons import ExitReasons

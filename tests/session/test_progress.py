@@ -4,9 +4,9 @@ from types import SimpleNamespace
 
 import pytest
 
+from confman_tui.session.cluster_access import dataset
+from confman_tui.session.cluster_access.dataset import Progress
 from confman_tui.session.events import Event, Phase, ProgressMade
-from confman_tui.session.target import dataset
-from confman_tui.session.target.dataset import Progress
 
 
 @pytest.fixture

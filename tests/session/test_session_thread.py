@@ -12,8 +12,8 @@ from confman_tui.cli import make_demo
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.errors import EXIT_INCONCLUSIVE
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.load.locust_setup import prepare_locust
-from confman_tui.results.contents import results_only
+from confman_tui.load.locust_support.locust_setup import prepare_locust
+from confman_tui.results.results_only import results_only
 from confman_tui.session.events import (
     ConfirmationNeeded,
     DeferredRunDropped,
@@ -279,7 +279,7 @@ def test_leaving_at_once_does_not_wait_for_a_search_of_processes(home, server, m
         go_on.wait(DEADLINE_S)
         return "pid 1"
 
-    monkeypatch.setattr("confman_tui.faults.users_nodes.UsersNodes.describe", search)
+    monkeypatch.setattr("confman_tui.faults.external_nodes.UsersNodes.describe", search)
     monkeypatch.setattr("confman_tui.faults.injector.FaultInjector._check", lambda self, kind, node: None)
     session.start(events.put)
     try:

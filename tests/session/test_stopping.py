@@ -43,7 +43,7 @@ Work = Callable[[Session], Awaitable[object]]
 @pytest.fixture(autouse=True)
 def impatient(monkeypatch):
     """Nobody needs to see how long a cleaning without an answer is waited for."""
-    monkeypatch.setattr("confman_tui.session.patience.STALL_TIMEOUT_S", 0.3)
+    monkeypatch.setattr("confman_tui.session.shutdown_deadline.STALL_TIMEOUT_S", 0.3)
 
 
 @pytest.fixture
@@ -206,7 +206,7 @@ async def test_while_it_cleans(cluster, tmp_path):
 
 @pytest.mark.heavy
 async def test_cleanup_that_makes_progress_is_not_cancelled(cluster, tmp_path, monkeypatch):
-    monkeypatch.setattr("confman_tui.session.patience.STALL_TIMEOUT_S", DEADLINE_S)
+    monkeypatch.setattr("confman_tui.session.shutdown_deadline.STALL_TIMEOUT_S", DEADLINE_S)
     session, recorded = session_on(cluster, tmp_path)
     await open_and_seed(session)
     assert cluster.stalling.namespaces

@@ -6,14 +6,14 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.checks.reads.judgement import ReadsVerdict
+from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.core.errors import EXIT_CODES, EXIT_UNAVAILABLE, EXIT_UNWRITTEN, ExitReason
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.saturation import GeneratorBound
+from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.headline import headline
 from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdResult, ThresholdState, Unit
-from confman_tui.results.store.measured import manifest_fields_of, outcome_fields
+from confman_tui.results.store.manifest_fields import manifest_fields_of, outcome_fields
 from confman_tui.session.events import ScenarioEnded
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.saving.run_recorder import INTERRUPTED

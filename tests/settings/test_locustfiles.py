@@ -3,8 +3,8 @@
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.thresholds.asked import configured_thresholds
 from confman_tui.results.thresholds.grammar import ThresholdError, parse
+from confman_tui.results.thresholds.selection import configured_thresholds
 from confman_tui.settings import command_line, resolve
 
 

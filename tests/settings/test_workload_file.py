@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.thresholds.asked import check
+from confman_tui.results.thresholds.selection import check
 from confman_tui.settings import resolve
 from confman_tui.settings.workload_file import FIELDS, load_workload, parse_workload
 from tests.support.workloads import SAMPLE

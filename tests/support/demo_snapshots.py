@@ -7,10 +7,10 @@ from pathlib import Path
 
 from pysyncobj.config import SERIALIZER_STATE
 
-from confman_tui.demo import log_entries
-from confman_tui.demo.journal import RaftEntry
-from confman_tui.demo.snapshot import Snapshots
-from confman_tui.demo.store import Store
+from confman_tui.demo.storage import log_entries
+from confman_tui.demo.storage.journal import RaftEntry
+from confman_tui.demo.storage.snapshot import Snapshots
+from confman_tui.demo.storage.store import Store
 
 
 def command(value: str, key: str = "k") -> bytes:

@@ -13,9 +13,16 @@ import zmq
 from locust import __version__ as locust_version
 
 from confman_tui.core.clock import now
-from confman_tui.load.workers import messages
-from confman_tui.load.workers.messages import BeginRun, FromWorker, MessageKind, PlanTaken, PrepareRun, WorkerDrained
-from confman_tui.load.workers.sockets import master_keys
+from confman_tui.load.workers.protocol import messages
+from confman_tui.load.workers.protocol.messages import (
+    BeginRun,
+    FromWorker,
+    MessageKind,
+    PlanTaken,
+    PrepareRun,
+    WorkerDrained,
+)
+from confman_tui.load.workers.protocol.sockets import master_keys
 from tests.support.waiting import DEADLINE_S, wait_for
 
 _POLL_MS = 10

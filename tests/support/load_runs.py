@@ -11,8 +11,8 @@ from typing import Any
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine
+from confman_tui.load.metrics.second_counts import OperationCounts, SecondCounts
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
-from confman_tui.load.second import OperationCounts, SecondCounts
 from confman_tui.settings.scenarios import Reads, Target
 from confman_tui.settings.workload import OperationKind, Workload
 from tests.support.keys import ADMIN

@@ -11,7 +11,7 @@ from typing import Any
 
 from confman_tui.clients.addresses import normalise
 from confman_tui.cluster.downtime.gaps import WriteStream
-from confman_tui.cluster.election_meter import ElectionMeter
+from confman_tui.cluster.election_analysis.meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import Fact, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine

@@ -9,11 +9,11 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.polling_mode import WatchPace, WatchUse
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
-from confman_tui.cluster.watch_mode import WatchPace, WatchUse
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.generator_use import GeneratorUse, MeanAndMax
-from confman_tui.load.histogram import LatencyCounts, encode, percentiles_us
+from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
+from confman_tui.load.metrics.histogram import LatencyCounts, encode, percentiles_us
 from confman_tui.load.run_model import Cause, NodeOutcome, SecondSample
 from confman_tui.results.files.timeline_csv import TimelineWriter, election_mark, fault_mark
 from confman_tui.results.model import ScenarioResult

@@ -10,12 +10,12 @@ from typing import Any
 from confman_tui.clients.metrics.activity import Durations, NodeActivity
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
-from confman_tui.faults.node_return import NodeRecovery
+from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause, NodeOutcome, OpeningSeconds, RunOutcome, SecondSample
-from confman_tui.results.account import outages_by_elections
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.statistics.repeats import merge_repeats
+from confman_tui.results.timeline.run_timeline import outages_by_elections
 from confman_tui.settings import Settings, resolve
 
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")

@@ -6,7 +6,7 @@ from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.verification import verify
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.clients.api import Entry
+from confman_tui.clients.errors import Entry
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.write_outcome import value_digest
 from confman_tui.results.files.history_file import save_history

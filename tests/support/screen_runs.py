@@ -10,8 +10,7 @@ from typing import Any
 from hdrh.histogram import HdrHistogram
 
 from confman_tui.cluster.elections import Fault, FaultKind
-from confman_tui.load.histogram import encode
-from confman_tui.results.account import outages_by_elections
+from confman_tui.load.metrics.histogram import encode
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.files.series_files import save_series
 from confman_tui.results.files.summary import save_result
@@ -24,8 +23,9 @@ from confman_tui.results.store.manifest import (
     MonitoringInfo,
     write_manifest,
 )
-from confman_tui.results.store.measured import scenario_run_metrics
+from confman_tui.results.store.manifest_fields import scenario_run_metrics
 from confman_tui.results.store.run_folder import RunFolder, id_for
+from confman_tui.results.timeline.run_timeline import outages_by_elections
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import ClusterChanged, Event
 from confman_tui.session.monitors.health_monitor import HealthMonitor

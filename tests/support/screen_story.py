@@ -9,10 +9,10 @@ from hdrh.histogram import HdrHistogram
 
 from confman_tui.cluster.elections import Election, Fault, FaultKind, WriteWindow
 from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState, NodeView
-from confman_tui.faults.node_return import NodeRecovery
+from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Verification
+from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import Cause, NodeOutcome, RunOutcome, SecondSample
-from confman_tui.load.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.events import (
     ClusterChanged,

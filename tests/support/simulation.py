@@ -8,7 +8,7 @@ from types import SimpleNamespace
 from typing import Any, NamedTuple, cast
 
 from confman_tui.cluster.downtime.gaps import WriteStream
-from confman_tui.cluster.election_meter import ElectionMeter
+from confman_tui.cluster.election_analysis.meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultCommand, FaultKind
 from confman_tui.cluster.states import ClusterView, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
@@ -16,9 +16,9 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultTimeLimits
-from confman_tui.faults.node_return import NodeRecovery
+from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.faults.report import faults_finding
-from confman_tui.faults.return_meter import RecoveryTimer
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification

@@ -2,8 +2,8 @@
 
 import pytest
 
-from confman_tui.clients.answers import NodeResponse, error_of
-from confman_tui.clients.api import RETRYABLE
+from confman_tui.clients.errors import RETRYABLE
+from confman_tui.clients.responses import NodeResponse, error_of
 from confman_tui.systems import ETCD, SYSTEMS
 from confman_tui.systems.interface import Meaning, StatusError
 

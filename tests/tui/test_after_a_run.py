@@ -7,7 +7,7 @@ import pytest
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.core.errors import EXIT_LOST
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
-from confman_tui.results.account import outages_by_elections
+from confman_tui.results.timeline.run_timeline import outages_by_elections
 from confman_tui.session.events import (
     DrillEnded,
     FaultCaused,
@@ -20,7 +20,7 @@ from confman_tui.session.events import (
 from confman_tui.tui import verdict
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.run_screen import run_and_report
+from confman_tui.tui.run_app import run_and_report
 from confman_tui.tui.text import line
 from tests.support import screen_story
 from tests.support.fake_session import FakeSession

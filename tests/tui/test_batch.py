@@ -6,13 +6,13 @@ import pytest
 
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.account import outages_by_elections
+from confman_tui.results.timeline.run_timeline import outages_by_elections
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ScenarioStarted
 from confman_tui.settings.scenarios import CATALOGUE, suite
 from confman_tui.systems import CONFMAN, ETCD
-from confman_tui.tui import updates
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.state import initial_state
+from confman_tui.tui.state import updates
+from confman_tui.tui.state.ui_state import initial_state
 from confman_tui.tui.widgets.last_run import batch_parts
 from confman_tui.workloads.support import unsupported_scenarios
 from tests.support import screen_story

@@ -1,7 +1,7 @@
 """Keys for runs that are pressed while something else goes on."""
 
 from confman_tui.session.events import DeferredRunDropped, Phase, PhaseChanged, RunDeferred, ScenarioStarted
-from confman_tui.tui.rows import RowStatus
+from confman_tui.tui.state.rows import RowStatus
 from tests.support import screen_story
 from tests.support.screen import open_screen
 

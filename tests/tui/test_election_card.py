@@ -10,9 +10,9 @@ from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, FactO
 from confman_tui.tui import election_card
 from confman_tui.tui.charts.palette import role_colors
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.log import Topic
-from confman_tui.tui.state import initial_state
-from confman_tui.tui.updates import apply
+from confman_tui.tui.state.event_log import Topic
+from confman_tui.tui.state.ui_state import initial_state
+from confman_tui.tui.state.updates import apply
 from tests.support import screen_story
 from tests.support.screen import open_screen
 

@@ -13,7 +13,7 @@ from textual.widgets import Input
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import Settings, resolve
 from confman_tui.settings.options import BY_NAME
-from confman_tui.tui.screens.asks import AskDialog
+from confman_tui.tui.screens.forms import AskDialog
 from tests.support.screen import open_screen
 
 pytestmark = pytest.mark.heavy

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.load.generator_use import GeneratorUse, MeanAndMax
-from confman_tui.load.saturation import GeneratorBound, GeneratorSample
+from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
+from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.session.events import (
     GeneratorLimitReached,
     GeneratorWatched,

@@ -13,8 +13,8 @@ from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems.etcd_health import LIMITS
 from confman_tui.systems.vitals import Alarm, Vitals
 from confman_tui.tui.layout import watch_plan
-from confman_tui.tui.state import initial_state
-from confman_tui.tui.updates import apply
+from confman_tui.tui.state.ui_state import initial_state
+from confman_tui.tui.state.updates import apply
 from tests.support.health import URLS, poll_of, view_of
 from tests.support.screen import open_screen
 

@@ -18,7 +18,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.tui.mailbox import EventsArrived
-from confman_tui.tui.run_screen import report_exit_code, run_and_report
+from confman_tui.tui.run_app import report_exit_code, run_and_report
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.screens.rounds import RoundsDialog

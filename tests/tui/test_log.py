@@ -11,7 +11,7 @@ from confman_tui.session.events import (
     FaultCaused,
     LeftoversFound,
 )
-from confman_tui.tui.log import MAX_LINES, EventLog, LogLine, Topic, describe
+from confman_tui.tui.state.event_log import MAX_LINES, EventLog, LogLine, Topic, describe
 from tests.support import screen_story
 
 

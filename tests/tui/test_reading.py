@@ -15,9 +15,9 @@ from confman_tui.session.events import (
     SampleRecorded,
     ScenarioStarted,
 )
-from confman_tui.tui.charts.latency_classes import LatencyBuckets, sum_buckets
 from confman_tui.tui.charts.palette import role_colors
 from confman_tui.tui.layout import plan
+from confman_tui.tui.state.latency_buckets import LatencyBuckets, sum_buckets
 from confman_tui.tui.widgets.scenario_table import columns_for
 from tests.support import screen_story
 from tests.support.screen import open_screen

@@ -17,8 +17,8 @@ from confman_tui.session.events import (
     SweepRefused,
 )
 from confman_tui.settings.volume import Volume
-from confman_tui.tui.screens.asks import SweepDialog
 from confman_tui.tui.screens.details import DetailsDialog
+from confman_tui.tui.screens.forms import SweepDialog
 from confman_tui.tui.screens.overrides import OverridesDialog
 from confman_tui.tui.screens.series_curves import SeriesDialog
 from tests.support import result_samples, screen_story

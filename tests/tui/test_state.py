@@ -22,10 +22,10 @@ from confman_tui.session.events import (
     WritesAcknowledged,
 )
 from confman_tui.settings.scenarios import CATALOGUE
-from confman_tui.tui.log import MAX_LINES, Topic
-from confman_tui.tui.rows import RowStatus
-from confman_tui.tui.state import initial_state
-from confman_tui.tui.updates import apply, queue_scenarios
+from confman_tui.tui.state.event_log import MAX_LINES, Topic
+from confman_tui.tui.state.rows import RowStatus
+from confman_tui.tui.state.ui_state import initial_state
+from confman_tui.tui.state.updates import apply, queue_scenarios
 from tests.support import screen_story
 
 T = screen_story.START

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from confman_tui.tui import terminal
+from confman_tui.tui.terminal import capabilities
 from tests.support import screen_story
 from tests.support.screen import open_screen
 
@@ -23,7 +23,7 @@ from tests.support.screen import open_screen
     ],
 )
 def test_variables_of_another_terminal_are_dropped(given, kept):
-    terminal.drop_misleading_variables(given)
+    capabilities.drop_misleading_variables(given)
     assert given.keys() & {"COLORTERM", "NO_COLOR"} == kept
 
 

@@ -24,7 +24,7 @@ from textual.strip import Strip
 
 from confman_tui import tui
 from confman_tui.tui import textual_hacks
-from confman_tui.tui.escape_codes import SegmentWriter
+from confman_tui.tui.terminal.escape_codes import SegmentWriter
 from confman_tui.tui.textual_hacks import CellsUpdate
 from tests.support import screen_story
 from tests.support.screen import open_screen

@@ -6,8 +6,8 @@ import pytest
 from textual.geometry import Region
 
 from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.polling_mode import WatchPace
 from confman_tui.cluster.states import STATE_TEXT, Fact, FactKind, NodeState
-from confman_tui.cluster.watch_mode import WatchPace
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import (
     ClusterChanged,

@@ -5,8 +5,8 @@ import asyncio
 import pytest
 
 from confman_tui.checks.recorder import HistoryRecorder
-from confman_tui.clients.api import WriteAttempt
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import WriteAttempt
 from confman_tui.core.clock import now
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.settings.tiers import PROBE_NAMESPACE

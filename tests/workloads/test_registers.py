@@ -8,10 +8,10 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from confman_tui.checks.reads.judgement import ReadGuarantee, analyse_reads
+from confman_tui.checks.reads.analysis import ReadGuarantee, analyse_reads
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.client import ClusterClient
-from confman_tui.cluster.watch_mode import WatchPace
+from confman_tui.cluster.polling_mode import WatchPace
 from confman_tui.core.clock import now
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.linearizability import Search

@@ -12,7 +12,7 @@ from functools import partial
 from typing import Protocol, TypeVar
 
 from confman_tui.checks.durability.slices import Slice
-from confman_tui.clients.api import RETRYABLE, Entry
+from confman_tui.clients.errors import RETRYABLE, Entry
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.errors import ClusterError

@@ -7,8 +7,8 @@ from collections.abc import AsyncGenerator, Awaitable, Sequence
 from contextlib import suppress
 
 from confman_tui.clients import bounds
-from confman_tui.clients.api import Entry
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import Entry
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.errors import ClusterError

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from itertools import islice
 
+from confman_tui.checks.reads.analysis import ReadGuarantee, ReadsVerdict, StaleRead, analyse_reads
 from confman_tui.checks.reads.evidence import violation_evidence
-from confman_tui.checks.reads.judgement import ReadGuarantee, ReadsVerdict, StaleRead, analyse_reads
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE

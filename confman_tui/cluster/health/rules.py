@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from confman_tui.clients.certificates import Expiry
+from confman_tui.clients.discovery.certificates import Expiry
 from confman_tui.clients.metrics.health import MIN_FSYNCS
 from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Severity
 from confman_tui.cluster.membership import Membership

@@ -9,7 +9,7 @@ from math import inf
 from threading import RLock
 from typing import Final
 
-from confman_tui.clients.certificates import Expiry
+from confman_tui.clients.discovery.certificates import Expiry
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.health import rules

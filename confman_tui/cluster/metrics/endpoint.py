@@ -12,7 +12,7 @@ from prometheus_client.registry import Collector
 
 from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.health.model import ClusterHealth, Health, MemberHealth, Role
-from confman_tui.cluster.watched import WatchSummary
+from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.values import host_port

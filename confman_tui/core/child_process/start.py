@@ -27,7 +27,7 @@ from typing import IO, cast
 
 import confman_tui
 from confman_tui.core.child_process import pipes
-from confman_tui.core.lacking import LocalLimit
+from confman_tui.core.local_limits import LocalLimit
 from confman_tui.core.secret_variables import SECRET_VARIABLES
 
 EXCLUDED_ENV_PREFIXES = ("CONFMAN", "LOCUST_")

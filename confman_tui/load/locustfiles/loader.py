@@ -17,7 +17,7 @@ from locust.env import Environment
 from locust.util.load_locustfile import load_locustfile
 
 from confman_tui.core.errors import UsageError
-from confman_tui.load import locust_hacks
+from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.locustfiles.protocol import LoadLocustfile
 
 _LIBRARY_PATH_PREFIXES = (os.path.dirname(os.__file__), os.path.dirname(__file__), "<frozen")  # noqa: PTH120

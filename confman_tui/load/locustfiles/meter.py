@@ -15,14 +15,14 @@ from locust.stats import RequestStats
 
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import now
-from confman_tui.load.causes import RequestFailure, failure_from_error
 from confman_tui.load.locustfiles.loader import is_library
-from confman_tui.load.recorder import Recorder
+from confman_tui.load.metrics.recorder import Recorder
+from confman_tui.load.metrics.second_counts import MAX_TEXT_LENGTH, OperationCounts, SecondCounts
+from confman_tui.load.metrics.stalls import StallMeter
 from confman_tui.load.run_model import Cause, RunPlan, TaskError
 from confman_tui.load.schedule import Schedule
-from confman_tui.load.second import MAX_TEXT_LENGTH, OperationCounts, SecondCounts
-from confman_tui.load.stalls import StallMeter
-from confman_tui.load.workers.messages import sanitize_text
+from confman_tui.load.transport.failures import RequestFailure, failure_from_error
+from confman_tui.load.workers.protocol.messages import sanitize_text
 
 MAX_NAMES, MAX_ERROR_TEXTS, MAX_TRACEBACKS, MAX_FRAMES = 50, 40, 10, 10
 OTHER = "(other)"

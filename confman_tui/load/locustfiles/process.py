@@ -19,8 +19,8 @@ from confman_tui.core.errors import UsageError
 from confman_tui.load.locustfiles import protocol
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.workers.clock_offset import clock_anchor
-from confman_tui.load.workers.messages import sanitize_text
 from confman_tui.load.workers.plan import WorkerError
+from confman_tui.load.workers.protocol.messages import sanitize_text
 from confman_tui.settings import Settings
 from confman_tui.settings.tiers import TIERS, namespaces_of
 from confman_tui.workloads.data.key_registry import write_registry

@@ -8,9 +8,9 @@ from typing import Any
 import msgspec
 from msgspec import Struct
 
+from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.run_model import RunPlan, TaskError
-from confman_tui.load.second import SecondCounts
-from confman_tui.load.workers.messages import BeginRun, EndRun, TroubleSeen, UseTargets
+from confman_tui.load.workers.protocol.messages import BeginRun, EndRun, TroubleSeen, UseTargets
 
 
 class LoadLocustfile(Struct, tag=True):

@@ -16,14 +16,14 @@ from locust.stats import setup_distributed_stats_event_listeners
 
 from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
-from confman_tui.load.locust_csv import CsvFiles
+from confman_tui.load.locust_support.locust_csv import CsvFiles
 from confman_tui.load.locustfiles.process import WorkerProcess
 from confman_tui.load.locustfiles.protocol import LocustfileFinished, SecondReport, TaskErrorsReport
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample, TaskError
 from confman_tui.load.targets import TargetBoard, Targets
-from confman_tui.load.workers.master import wait_until
-from confman_tui.load.workers.merged_seconds import SampleEmitter
-from confman_tui.load.workers.messages import BeginRun, EndRun, TroubleSeen, UseTargets
+from confman_tui.load.workers.master_side.master import wait_until
+from confman_tui.load.workers.master_side.sample_emitter import SampleEmitter
+from confman_tui.load.workers.protocol.messages import BeginRun, EndRun, TroubleSeen, UseTargets
 
 STOP_TIMEOUT_S = 4.0
 """A worker that has not reported its last second this long after the end is killed."""

@@ -26,7 +26,6 @@ from confman_tui.clients.tls import MACHINE_CAS, make_context
 from confman_tui.core.child_process.inside import EXIT_ORPHANED, end_with_program
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
-from confman_tui.load.cpu_wait import run_queue_wait_s
 from confman_tui.load.locustfiles import loader
 from confman_tui.load.locustfiles.meter import Meter
 from confman_tui.load.locustfiles.protocol import (
@@ -38,9 +37,10 @@ from confman_tui.load.locustfiles.protocol import (
     incoming,
     send,
 )
+from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
 from confman_tui.load.targets import ROUTES, Targets
 from confman_tui.load.workers.clock_offset import ClockOffset
-from confman_tui.load.workers.messages import BeginRun, EndRun, TroubleSeen, UseTargets, sanitize_text
+from confman_tui.load.workers.protocol.messages import BeginRun, EndRun, TroubleSeen, UseTargets, sanitize_text
 
 TICK_S = 0.05
 STALL_THRESHOLD_S = 1.0

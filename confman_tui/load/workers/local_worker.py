@@ -1,7 +1,7 @@
 """The process of one local worker. Its argument is the path of its log.
 
-Started by `confman_tui.load.workers.launcher` only. It ends when its master asks it to, or when its standard input is
-closed.
+Started by `confman_tui.load.workers.master_side.launcher` only. It ends when its master asks it to, or when its
+standard input is closed.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ def main() -> int:
     # on its own thread, since the hub may be busy with the load
     threading.Thread(target=_exit_when_stdin_closes, args=(Path(log),), name="end-with-input", daemon=True).start()
     logging.basicConfig(level=logging.WARNING, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
-    from confman_tui.load.locust_setup import prepare_locust
+    from confman_tui.load.locust_support.locust_setup import prepare_locust
 
     prepare_locust()
     from confman_tui.load.workers.worker import serve_master

@@ -16,12 +16,14 @@ from locust.runners import WorkerRunner
 
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError, ConfmanTuiError, UsageError
-from confman_tui.load import locust_hacks
+from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.targets import Targets
-from confman_tui.load.workers import messages
+from confman_tui.load.workers.certificate_check import first_certificate_error
 from confman_tui.load.workers.clock_offset import ClockOffset
-from confman_tui.load.workers.messages import (
+from confman_tui.load.workers.plan import NoMasterError, WorkerConfig
+from confman_tui.load.workers.protocol import messages
+from confman_tui.load.workers.protocol.messages import (
     BeginRun,
     ClockRequest,
     ClockResponse,
@@ -34,10 +36,8 @@ from confman_tui.load.workers.messages import (
     UseRate,
     UseTargets,
 )
-from confman_tui.load.workers.plan import NoMasterError, WorkerConfig
-from confman_tui.load.workers.plausible import check_plan
-from confman_tui.load.workers.sockets import WorkerSocket
-from confman_tui.load.workers.trust import first_certificate_error
+from confman_tui.load.workers.protocol.plausibility import check_plan
+from confman_tui.load.workers.protocol.sockets import WorkerSocket
 from confman_tui.load.workers.worker_run import WorkerRun
 from confman_tui.settings import worker_token
 from confman_tui.settings.values import host_port

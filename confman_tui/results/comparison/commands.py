@@ -13,7 +13,7 @@ from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.document import comparisons_document
 from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError, RunComparison
 from confman_tui.results.comparison.table import comparison_markdown, comparison_text
-from confman_tui.results.comparison.words import worse_metrics_text
+from confman_tui.results.comparison.text import worse_metrics_text
 from confman_tui.results.formatting import one_line
 from confman_tui.results.store.families import Families
 from confman_tui.results.store.manifest import Manifest

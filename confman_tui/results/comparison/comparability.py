@@ -7,8 +7,8 @@ from enum import Enum, auto
 
 from confman_tui.results.comparison.model import Side
 from confman_tui.results.formatting import one_line
+from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.watch_words import polling_text
 
 _KEY_COUNT_TOLERANCE = 0.2
 """Relative tolerance; with more keys, each read takes longer."""

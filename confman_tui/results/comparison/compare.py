@@ -7,7 +7,6 @@ from dataclasses import dataclass, field
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.comparability import cluster_differences, differences, minor_differences
-from confman_tui.results.comparison.judging import compare_metrics
 from confman_tui.results.comparison.metrics import (
     ELECTIONS,
     METRICS,
@@ -26,6 +25,7 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
+from confman_tui.results.comparison.significance import compare_metrics
 from confman_tui.results.files.output_folder import LeftOutError
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillRound, ScenarioResult

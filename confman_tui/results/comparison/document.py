@@ -7,7 +7,7 @@ from typing import Any
 
 from confman_tui import __version__
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison, Side
-from confman_tui.results.comparison.words import summary
+from confman_tui.results.comparison.text import summary
 from confman_tui.results.formatting import iso, rounded
 
 

@@ -8,12 +8,12 @@ from statistics import median
 
 from confman_tui.cluster.elections import Election
 from confman_tui.core.percentiles import is_greatest, nearest_ranks
-from confman_tui.load.histogram import decode_buckets
+from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.comparison.model import ComparedMetric, ComparisonUnit, SignificanceTest
 from confman_tui.results.model import DrillRound, Repetition, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import round_metrics
-from confman_tui.results.tables.election_words import STEP_NAMES
+from confman_tui.results.tables.election_text import STEP_NAMES
 
 MIN_CHANGE = 0.01
 """The smallest relative change of throughput or median that counts, however significant."""

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
-from confman_tui.results.comparison.words import (
+from confman_tui.results.comparison.text import (
     LEGEND,
     change_text,
     format_value,

@@ -13,7 +13,7 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from itertools import islice
 
-from confman_tui.core.saved_text import decode_text
+from confman_tui.core.text_encoding import decode_text
 from confman_tui.results.formatting import one_line
 
 _SEPARATORS = ",;\t|"

@@ -24,7 +24,7 @@ from confman_tui.results.files.formats import (
 )
 from confman_tui.results.files.output_folder import LeftOutError, ResultsError
 from confman_tui.results.files.reads_files import reads_document
-from confman_tui.results.files.return_files import recovery_document, recovery_fields
+from confman_tui.results.files.recovery_files import recovery_document, recovery_fields
 from confman_tui.results.files.scenario_json import verdict_document
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.model import DrillEnded, DrillRound

@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from confman_tui.core.saved_text import decode_text
+from confman_tui.core.text_encoding import decode_text
 from confman_tui.results.files.output_folder import ResultsError, os_error_text, replacing
 from confman_tui.results.formatting import rounded
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from confman_tui.checks.reads.judgement import ReadsVerdict, StaleRead
+from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.results.files.formats import to_json, write_rows
 from confman_tui.results.files.output_folder import path_of, remove
 from confman_tui.results.formatting import iso, rounded

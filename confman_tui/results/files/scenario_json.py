@@ -9,10 +9,9 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from confman_tui.cluster.watch_mode import WatchUse
-from confman_tui.load.generator_use import GAUGES, GeneratorUse
+from confman_tui.cluster.polling_mode import WatchUse
+from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
 from confman_tui.load.run_model import Cause, OperationOutcome, RunOutcome
-from confman_tui.results.account import outages_by_elections
 from confman_tui.results.election_causes import cause_counts
 from confman_tui.results.files.election_files import (
     election_document,
@@ -23,12 +22,13 @@ from confman_tui.results.files.election_files import (
 from confman_tui.results.files.formats import from_json, to_json
 from confman_tui.results.files.metrics_json import metrics_document, metrics_fields
 from confman_tui.results.files.reads_files import reads_document
-from confman_tui.results.files.return_files import recovery_document, recovery_fields
+from confman_tui.results.files.recovery_files import recovery_document, recovery_fields
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.statistics.opening import first_seconds_differ
+from confman_tui.results.statistics.first_seconds import first_seconds_differ
 from confman_tui.results.statistics.repeats import spreads
+from confman_tui.results.timeline.run_timeline import outages_by_elections
 from confman_tui.results.verdict import short_reason, verdict_of
 
 _DEFAULTS_FOR_EARLY_VERSIONS = {"error_texts": {}, "per_node": {}, "redirected": 0, "stopped_early": False}

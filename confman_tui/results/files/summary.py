@@ -15,7 +15,7 @@ from confman_tui.results.files.environment import cluster_document, environment_
 from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, is_other_document, read_json, write_json
 from confman_tui.results.files.output_folder import LeftOutError, path_of
 from confman_tui.results.files.reads_files import write_reads
-from confman_tui.results.files.return_files import write_recoveries
+from confman_tui.results.files.recovery_files import write_recoveries
 from confman_tui.results.files.scenario_json import result_from, scenario_document
 from confman_tui.results.model import ScenarioResult
 from confman_tui.settings import Settings

@@ -12,9 +12,9 @@ from pathlib import Path
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.states import ClusterView
-from confman_tui.load.generator_use import gauges_of
+from confman_tui.load.metrics.generator_use import gauges_of
+from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import Cause, SecondSample
-from confman_tui.load.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.files.output_folder import os_error_text
 from confman_tui.results.formatting import iso, short_node
 from confman_tui.settings.fault_kinds import format_fault

@@ -6,7 +6,7 @@ from collections import Counter
 
 from confman_tui.results.comparison.metrics import STALL
 from confman_tui.results.comparison.model import ComparisonUnit, MetricComparison, RunComparison, Side, SignificanceTest
-from confman_tui.results.comparison.words import DISPLAY_UNITS, format_value
+from confman_tui.results.comparison.text import DISPLAY_UNITS, format_value
 from confman_tui.results.formatting import one_line
 from confman_tui.results.graphs.model import Axis, Graph, Line
 from confman_tui.results.graphs.of_latency import histogram_graph, percentile_graph

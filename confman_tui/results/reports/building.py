@@ -7,7 +7,22 @@ from collections.abc import Sequence
 from confman_tui.cluster.elections import Election
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.account import (
+from confman_tui.results.findings import findings_of
+from confman_tui.results.formatting import clock_time, milliseconds, one_line, per_cent, rate, seconds, three_digits
+from confman_tui.results.headline import TONES, headline, verdict_prefix
+from confman_tui.results.model import Outage, RunSeries, ScenarioResult, ThresholdResult
+from confman_tui.results.reports.chart_data import time_chart_data
+from confman_tui.results.reports.conditions import caveats_of, cluster_text, setup_tables, warnings_of
+from confman_tui.results.reports.model import RunData, RunReport, SummaryTile
+from confman_tui.results.statistics.repeats import median_of, merge_verifications, spreads
+from confman_tui.results.tables import run_tables as tables
+from confman_tui.results.tables.drill_table import recovery_table, rounds_table
+from confman_tui.results.tables.election_text import elections_table, incidents_table
+from confman_tui.results.tables.health_tables import health_headline, members_table, seen_findings_table
+from confman_tui.results.tables.model import NO_TABLE, Table
+from confman_tui.results.tables.operations import operations_table
+from confman_tui.results.tables.series_table import noise_lines, series_metric_texts, step_value_text, steps_table
+from confman_tui.results.timeline.run_timeline import (
     Incident,
     IncidentKind,
     NodeNamer,
@@ -17,26 +32,6 @@ from confman_tui.results.account import (
     membership_incidents,
     outage_cause,
 )
-from confman_tui.results.findings import findings_of
-from confman_tui.results.formatting import clock_time, milliseconds, one_line, per_cent, rate, seconds, three_digits
-from confman_tui.results.headline import TONES, headline, verdict_prefix
-from confman_tui.results.model import Outage, RunSeries, ScenarioResult, ThresholdResult
-from confman_tui.results.reports.circumstances import (
-    caveats_of,
-    cluster_text,
-    setup_tables,
-    warnings_of,
-)
-from confman_tui.results.reports.model import RunData, RunReport, SummaryTile
-from confman_tui.results.reports.story import time_chart_data
-from confman_tui.results.statistics.repeats import median_of, merge_verifications, spreads
-from confman_tui.results.tables import run_tables as tables
-from confman_tui.results.tables.drill_table import recovery_table, rounds_table
-from confman_tui.results.tables.election_words import elections_table, incidents_table
-from confman_tui.results.tables.health_tables import health_headline, members_table, seen_findings_table
-from confman_tui.results.tables.model import NO_TABLE, Table
-from confman_tui.results.tables.operations import operations_table
-from confman_tui.results.tables.series_table import noise_lines, series_metric_texts, step_value_text, steps_table
 
 
 def report_of(data: RunData) -> RunReport:

@@ -15,7 +15,7 @@ from markupsafe import Markup
 
 from confman_tui.results.formatting import one_line
 from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
-from confman_tui.results.reports.story import Lane, Span
+from confman_tui.results.reports.chart_data import Lane, Span
 from confman_tui.results.reports.svg import GRID_COLOUR, RED, clock, colour, number, path, tag
 
 WIDTH = 1000

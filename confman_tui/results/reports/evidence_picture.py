@@ -10,8 +10,8 @@ from markupsafe import Markup
 from confman_tui.history.finding import Finding
 from confman_tui.results.formatting import one_line
 from confman_tui.results.graphs.model import Axis
+from confman_tui.results.reports.chart_data import Lane, Span
 from confman_tui.results.reports.drawing import SvgChart, draw_lanes
-from confman_tui.results.reports.story import Lane, Span
 from confman_tui.results.tables.evidence import lane_name
 
 _TICKS = 5

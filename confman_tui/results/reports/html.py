@@ -25,11 +25,11 @@ from confman_tui.results.graphs.of_comparison import comparison_graphs
 from confman_tui.results.graphs.of_latency import histogram_graph, percentile_graph
 from confman_tui.results.graphs.of_series import series_graphs
 from confman_tui.results.latencies import Latencies
+from confman_tui.results.reports.chart_data import TimeChartData
 from confman_tui.results.reports.comparison import ComparisonReport
 from confman_tui.results.reports.drawing import LEFT, WIDTH, SvgChart, draw_graph
 from confman_tui.results.reports.evidence_picture import evidence_picture
 from confman_tui.results.reports.model import RunReport
-from confman_tui.results.reports.story import TimeChartData
 from confman_tui.results.reports.time_pictures import time_charts, waterfall
 from confman_tui.results.tables.findings import findings_table
 

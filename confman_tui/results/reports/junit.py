@@ -24,7 +24,7 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.tables.series_table import step_value_text
-from confman_tui.results.thresholds.words import threshold_failure_text
+from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import THRESHOLD_FAILED, bare_text, short_reason, verdict_of
 
 _VERIFICATION = "acknowledged writes are kept"

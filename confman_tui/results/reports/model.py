@@ -8,11 +8,11 @@ from typing import Any
 
 from confman_tui.cluster.elections import Election
 from confman_tui.history.finding import Finding
-from confman_tui.results.account import RunTimeline
 from confman_tui.results.files.timeline_rows import Timeline
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.reports.story import TimeChartData
+from confman_tui.results.reports.chart_data import TimeChartData
 from confman_tui.results.tables.model import Table, Tone
+from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.verdict import ABORTED, Verdict, verdict_of
 
 

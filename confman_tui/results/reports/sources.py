@@ -8,16 +8,16 @@ from functools import reduce
 from typing import Any
 
 from confman_tui.core.errors import ExitReason
-from confman_tui.results.account import RunTimeline
 from confman_tui.results.files.series_files import SERIES_SUFFIXES
 from confman_tui.results.formatting import one_line
+from confman_tui.results.monitoring_text import watch_headline
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.store.loader import open_run
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import StoredRun, is_in_progress
+from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.verdict import ABORTED, Verdict, label_of
-from confman_tui.results.watch_words import watch_headline
 
 _SERIES_FILES = tuple(ending[1:] for ending in SERIES_SUFFIXES)
 

@@ -8,16 +8,16 @@ from itertools import accumulate
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.load.run_model import Cause
-from confman_tui.results.account import IncidentKind, NodeNamer
 from confman_tui.results.files.timeline_rows import TimelineRow
 from confman_tui.results.formatting import one_line, short_node
 from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.results.graphs.of_streams import LEASES, WATCHES, StreamView
 from confman_tui.results.graphs.over_time import failure_lines, latency_lines, points_of
+from confman_tui.results.reports.chart_data import Lane, Span, TimeChartData
 from confman_tui.results.reports.drawing import SvgChart, draw_graph, draw_lanes
-from confman_tui.results.reports.story import Lane, Span, TimeChartData
 from confman_tui.results.reports.svg import clock
-from confman_tui.results.tables.election_words import STEPS, short_cause, step_ends, term_text
+from confman_tui.results.tables.election_text import STEPS, short_cause, step_ends, term_text
+from confman_tui.results.timeline.run_timeline import IncidentKind, NodeNamer
 
 _TICK_INTERVALS_S = (
     *(0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900),

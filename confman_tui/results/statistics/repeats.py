@@ -8,7 +8,7 @@ from dataclasses import replace
 from itertools import chain
 from typing import get_args
 
-from confman_tui.checks.reads.judgement import ReadsVerdict
+from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.history.finding import worst_of_each
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.model import Measure, Repetition, ScenarioResult, Spread

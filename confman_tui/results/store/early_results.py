@@ -19,9 +19,9 @@ from confman_tui.results.files.summary import read_summary
 from confman_tui.results.formatting import iso
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind
 from confman_tui.results.statistics.repeats import runs_of
-from confman_tui.results.store.circumstances import machine_of, packages_of
 from confman_tui.results.store.manifest import ClusterInfo, Manifest, MonitoringInfo, write_manifest
-from confman_tui.results.store.measured import manifest_fields_of, outcome_fields, series_run_metrics
+from confman_tui.results.store.manifest_fields import manifest_fields_of, outcome_fields, series_run_metrics
+from confman_tui.results.store.process_info import machine_of, packages_of
 from confman_tui.results.store.run_folder import RUNS, id_for
 from confman_tui.settings.scenarios import DRILL_NAME
 

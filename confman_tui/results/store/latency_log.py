@@ -11,7 +11,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import TextIO
 
-from confman_tui.load.histogram import HistogramLogWriter, histogram_of
+from confman_tui.load.metrics.histogram import HistogramLogWriter, histogram_of
 from confman_tui.results.files.output_folder import os_error_text
 
 READ_LOG, WRITE_LOG = "read.hlog", "write.hlog"

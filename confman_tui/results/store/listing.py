@@ -13,6 +13,7 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.series_files import series_document
 from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds, wrapped
+from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.store.families import folded_steps, step_value, steps_text
 from confman_tui.results.store.loader import OpenedRun, open_run
 from confman_tui.results.store.manifest import Manifest
@@ -22,7 +23,6 @@ from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.series_table import series_table
 from confman_tui.results.verdict import State, label_of
-from confman_tui.results.watch_words import polling_text
 from confman_tui.settings import Settings
 from confman_tui.settings.options.demo import timing_text
 from confman_tui.settings.setting import PROGRAM

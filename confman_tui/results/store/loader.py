@@ -6,14 +6,14 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TypeVar, get_args
 
-from confman_tui.results.account import RunTimeline
-from confman_tui.results.cluster_events import ClusterEvent
 from confman_tui.results.files.event_lines import EventLines, LineDecoder
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.timeline_rows import Timeline, read_timeline
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.store.run_folder import EVENTS
 from confman_tui.results.store.run_store import StoredRun
+from confman_tui.results.timeline.cluster_events import ClusterEvent
+from confman_tui.results.timeline.run_timeline import RunTimeline
 
 _T = TypeVar("_T")
 

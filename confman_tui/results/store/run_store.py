@@ -25,7 +25,7 @@ from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.store.early_results import migrate_early_results
 from confman_tui.results.store.families import SERIES_KINDS, Families, without_copies
 from confman_tui.results.store.manifest import FILE_NAME, Manifest, read_manifest, write_manifest
-from confman_tui.results.store.measured import outcome_fields
+from confman_tui.results.store.manifest_fields import outcome_fields
 from confman_tui.results.store.run_folder import RUNS
 from confman_tui.results.verdict import OVERLOAD_CODES, State
 

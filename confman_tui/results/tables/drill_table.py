@@ -7,7 +7,6 @@ from dataclasses import replace
 
 from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S
 from confman_tui.core.errors import EXIT_THRESHOLD
-from confman_tui.results.account import NodeNamer, stalled_writes_text
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import (
     NOTHING,
@@ -26,11 +25,12 @@ from confman_tui.results.statistics.drill_rounds import (
     round_metrics,
     spread_rows,
 )
-from confman_tui.results.tables.election_words import STEP_NAMES, term_text
+from confman_tui.results.tables.availability_text import unserved_text
+from confman_tui.results.tables.election_text import STEP_NAMES, term_text
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table, Tone
-from confman_tui.results.tables.return_words import unserved_text
-from confman_tui.results.thresholds.words import threshold_line
+from confman_tui.results.thresholds.text import threshold_line
+from confman_tui.results.timeline.run_timeline import NodeNamer, stalled_writes_text
 from confman_tui.results.verdict import bare_text, verdict_of
 from confman_tui.settings.fault_kinds import ENDS_PROCESS
 

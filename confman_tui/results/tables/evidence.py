@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from confman_tui.history.finding import Bar, Evidence, Finding
-from confman_tui.results.account import NodeNamer
 from confman_tui.results.formatting import one_line, short_node
 from confman_tui.results.tables.model import Table
+from confman_tui.results.timeline.run_timeline import NodeNamer
 
 _MIN_AXIS_WIDTH = 12
 

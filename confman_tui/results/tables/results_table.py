@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import groupby
 
-from confman_tui.load.failure_rows import failure_rows
+from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, wrapped
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.tables.election_words import election_lines
+from confman_tui.results.tables.availability_text import unserved_lines
+from confman_tui.results.tables.election_text import election_lines
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import WIDTH, Table
 from confman_tui.results.tables.operations import operations_table
 from confman_tui.results.tables.peaks import peak_lines
-from confman_tui.results.tables.return_words import unserved_lines
 from confman_tui.results.tables.run_tables import spread_table
 from confman_tui.results.tables.sentences import (
     comparison_line,
@@ -32,7 +32,7 @@ from confman_tui.results.tables.sentences import (
     unverified_note,
     users_note,
 )
-from confman_tui.results.thresholds.words import threshold_lines
+from confman_tui.results.thresholds.text import threshold_lines
 
 _HEADING = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")
 _LEGEND = "req/s and latency: successful requests only; keys: in the cluster when the scenario started"

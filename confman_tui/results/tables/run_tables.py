@@ -6,10 +6,9 @@ from collections.abc import Mapping, Sequence
 
 from confman_tui.core.percentiles import is_greatest, nearest_ranks
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.failure_rows import failure_rows
-from confman_tui.load.generator_use import GeneratorUse
+from confman_tui.load.metrics.failure_rows import failure_rows
+from confman_tui.load.metrics.generator_use import GeneratorUse
 from confman_tui.load.run_model import Cause
-from confman_tui.results.account import NodeNamer
 from confman_tui.results.formatting import (
     NOTHING,
     count,
@@ -24,10 +23,11 @@ from confman_tui.results.formatting import (
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.statistics.repeats import runs_of, spreads
+from confman_tui.results.tables.availability_text import unserved_text
 from confman_tui.results.tables.model import NO_TABLE, Pair, Table, Tone
-from confman_tui.results.tables.return_words import unserved_text
 from confman_tui.results.tables.sentences import MEASURE_LABELS, READS_LABELS, users_note
-from confman_tui.results.thresholds.words import GLYPHS, threshold_state_text
+from confman_tui.results.thresholds.text import GLYPHS, threshold_state_text
+from confman_tui.results.timeline.run_timeline import NodeNamer
 from confman_tui.settings.scenarios import Routing
 from confman_tui.settings.values import format_size
 

@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_remark
+from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
-from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.formatting import milliseconds, per_cent, rate, seconds, short_node, three_digits
 from confman_tui.results.model import Change, ScenarioResult
-from confman_tui.results.statistics.opening import first_seconds_differ
+from confman_tui.results.statistics.first_seconds import first_seconds_differ
 from confman_tui.settings.payload_kinds import KIND_TEXT, PayloadKind
 from confman_tui.settings.scenarios import Reads
 

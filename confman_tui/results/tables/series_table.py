@@ -16,7 +16,7 @@ from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.rate_table import rates_metric, trials_table
 from confman_tui.results.tables.run_tables import half_width
 from confman_tui.results.tables.sentences import system_caveat_lines
-from confman_tui.results.thresholds.words import threshold_line
+from confman_tui.results.thresholds.text import threshold_line
 from confman_tui.results.verdict import STOPPED_EARLY
 from confman_tui.settings.values import format_size
 

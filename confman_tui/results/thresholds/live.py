@@ -11,8 +11,8 @@ from confman_tui.results.model import ScenarioResult, ThresholdResult, Threshold
 from confman_tui.results.thresholds.evaluation import check_final, check_value, threshold_result, threshold_value
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.metrics import CAUSES, Family, NamedRequests, Selection
-from confman_tui.results.thresholds.stretch import RequestWindow
-from confman_tui.results.thresholds.words import format_threshold_value
+from confman_tui.results.thresholds.request_window import RequestWindow
+from confman_tui.results.thresholds.text import format_threshold_value
 
 SETTLES_S = 2.0
 """Whole-run averages, percentiles and rates are not checked earlier, while connections open and users start."""

@@ -6,13 +6,13 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
 from confman_tui.core.errors import UsageError
-from confman_tui.load.saturation import CPU_LIMIT, HIGH_CPU_WAIT
+from confman_tui.load.metrics.saturation import CPU_LIMIT, HIGH_CPU_WAIT
 from confman_tui.results.capacity import Trial, TrialOutcome
 from confman_tui.results.model import ScenarioResult, Unit
 from confman_tui.results.thresholds.evaluation import check_final
 from confman_tui.results.thresholds.grammar import Threshold, parse
 from confman_tui.results.thresholds.metrics import Family, kinds_of
-from confman_tui.results.thresholds.words import current_value_text, format_threshold_value, threshold_failure_text
+from confman_tui.results.thresholds.text import current_value_text, format_threshold_value, threshold_failure_text
 from confman_tui.settings.scenarios import Scenario
 
 DEFAULT_LATENCY = "requests.p(99)<50ms"

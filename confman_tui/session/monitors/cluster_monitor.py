@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Protocol
 
 from confman_tui.checks.recorder import HistoryRecorder
-from confman_tui.clients.api import UnknownSystemError
+from confman_tui.clients.errors import UnknownSystemError
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.gaps import WriteActivity
@@ -18,9 +18,9 @@ from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.member_changes import membership_changes
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.metrics.history import MetricsHistory
+from confman_tui.cluster.polling_mode import WatchUse
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, Fact, NodeState, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
-from confman_tui.cluster.watch_mode import WatchUse
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.shared_times import SharedWriteTimes

@@ -19,8 +19,8 @@ import psutil
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.faults.local_nodes import local_nodes, processes_of
-from confman_tui.load.cpu_wait import run_queue_wait_s
-from confman_tui.load.saturation import GeneratorSample
+from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
+from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.session.events import GeneratorWatched, Sink
 
 _Key = TypeVar("_Key", int, str)

@@ -6,7 +6,7 @@ from dataclasses import replace
 from math import isinf
 
 from confman_tui.clients.metrics.activity import Durations
-from confman_tui.cluster.election_cause import LOOK_BACK_S
+from confman_tui.cluster.election_analysis.cause import LOOK_BACK_S
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 

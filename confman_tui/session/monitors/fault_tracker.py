@@ -14,7 +14,7 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import external_undo
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle, FaultTransition
-from confman_tui.faults.return_meter import RecoveryTimer
+from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.session.events import FaultCaused, Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings.fault_kinds import ALL_FAULTS, ENDS_PROCESS, UNDONE_BY

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui.checks.reads.availability import ReadAvailability
-from confman_tui.checks.stuck_writes import StalledWriteCounter
+from confman_tui.checks.stalled_writes import StalledWriteCounter
 from confman_tui.cluster.downtime.gaps import WriteActivity
-from confman_tui.cluster.election_meter import ElectionMeter
+from confman_tui.cluster.election_analysis.meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import ClusterView, Fact, Poll
 from confman_tui.core.clock import Clock
 from confman_tui.faults.injector import FaultInjector
-from confman_tui.faults.node_return import NodeRecovery
+from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.faults.report import graceful_kill_text
-from confman_tui.faults.return_meter import RecoveryTimer
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model import SecondSample
 from confman_tui.session.events import (

@@ -11,11 +11,7 @@ from math import floor
 
 from msgspec import structs
 
-from confman_tui.checks.reads.judgement import (
-    ReadGuarantee,
-    Register,
-    StaleRead,
-)
+from confman_tui.checks.reads.analysis import ReadGuarantee, Register, StaleRead
 from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.clock import Clock

@@ -20,7 +20,7 @@ from confman_tui.history.stream_records import StreamSample, announcement
 from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.run_model import RunPlan
 from confman_tui.observer.stream_messages import STREAM_PROCESS_MODULE, Finish, StreamOptions, StreamReport, UseMembers
-from confman_tui.results.cluster_events import StreamsSampled
+from confman_tui.results.timeline.cluster_events import StreamsSampled
 from confman_tui.session.events import Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings.scenarios import STREAM_PER_USER

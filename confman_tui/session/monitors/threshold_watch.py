@@ -11,7 +11,7 @@ from confman_tui.load.run_model import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdResult
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.live import LiveThresholds, downtime_durations
-from confman_tui.results.thresholds.words import threshold_failure_text
+from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.session.events import Phase, PhaseChanged, Sink, ThresholdsChanged
 from confman_tui.session.monitors.cluster_monitor import Monitor
 

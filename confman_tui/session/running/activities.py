@@ -12,7 +12,7 @@ from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, ClusterError, ConfmanTuiError
-from confman_tui.core.lacking import exit_reason_of
+from confman_tui.core.local_limits import exit_reason_of
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.session.events import (
     ConfirmationNeeded,

@@ -10,8 +10,8 @@ import asyncio
 
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.history.operation import Operation
+from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.saving.run_recorder import ScenarioRun
-from confman_tui.session.target.connection import ClusterConnection
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
 from confman_tui.workloads.probe import WriteProbe
 

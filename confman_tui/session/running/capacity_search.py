@@ -9,17 +9,18 @@ from dataclasses import replace
 from math import ceil, inf
 from statistics import median
 
-from confman_tui.clients.api import RETRYABLE
+from confman_tui.clients.errors import RETRYABLE
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.errors import EXIT_LOST, EXIT_WORKERS, ConfmanTuiError
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.late_phantoms import step_stem
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint, ThresholdState
-from confman_tui.results.thresholds.asked import configured_thresholds
 from confman_tui.results.thresholds.objective import Objective
-from confman_tui.results.thresholds.words import threshold_failure_text
+from confman_tui.results.thresholds.selection import configured_thresholds
+from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import verdict_of
+from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import Phase, SeriesStepEnded
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.rate_search import RESOLUTION, START_RATE, next_rate
@@ -27,7 +28,6 @@ from confman_tui.session.running.runs import SeriesStep, plan_for, planned_write
 from confman_tui.session.running.series import SeriesSaver
 from confman_tui.session.saving.run_manifest import manifest_fields_of_plan
 from confman_tui.session.session import Session
-from confman_tui.session.target.existing_data import refuse_writes
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.values import MAX_RATE
 from confman_tui.workloads.data.seeded_values import seeded_value

@@ -16,12 +16,12 @@ from confman_tui.results.files.history_file import save_history, truncation_find
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.task_errors import locustfile_finding
+from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import CheckEnded, Phase
 from confman_tui.session.running.fault_conductor import wait_for_recovery
 from confman_tui.session.running.write_check import verify_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.session.target.connection import ClusterConnection
 from confman_tui.session.watch.unlisted import UnlistedMembers
 from confman_tui.settings.workload import OperationKind
 

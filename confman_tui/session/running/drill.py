@@ -16,15 +16,16 @@ from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import EXIT_WORKERS, ClusterError, UsageError
 from confman_tui.faults.confirmation import confirmation_required_error, preview_drill, restart_order
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.node_return import NodeRecovery
+from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.quorum import why_never_safe
 from confman_tui.faults.report import CHECK as FAULTS
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.thresholds.words import threshold_count_text
+from confman_tui.results.thresholds.text import threshold_count_text
 from confman_tui.results.verdict import GENERATOR_BOUND, drill_load_reasons, verdict_from_reasons, verdict_of
+from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import DrillEnded, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
 from confman_tui.session.running.conclusion import conclude
 from confman_tui.session.running.drill_rounds import run_rounds
@@ -33,7 +34,6 @@ from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import announce_run, as_current_run, new_run, plan_for
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.session.target.existing_data import refuse_writes
 from confman_tui.settings.fault_kinds import ROLLING_RESTART, drill_kind
 from confman_tui.settings.scenarios import DRILL_NAME
 

@@ -16,7 +16,7 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import external_undo
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.faults.node_return import NodeRecovery
+from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.faults.report import failed_to_recover, leaderless_text, no_effect_text, no_recovery_text
 from confman_tui.history.finding import Finding

@@ -9,7 +9,7 @@ from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.core.errors import UsageError
 from confman_tui.faults.confirmation import confirmation_required_error, schedule_commands
 from confman_tui.faults.local_process import redact_secrets
-from confman_tui.session.target.identify import nodes_of
+from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_means import CommandTarget, FaultMeans
 from confman_tui.settings.fault_schedule import (

@@ -7,7 +7,7 @@ import contextlib
 import os
 from dataclasses import replace
 
-from confman_tui.cluster.watch_mode import FAST_PROBE_S
+from confman_tui.cluster.polling_mode import FAST_PROBE_S
 from confman_tui.core.errors import UsageError
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.events import Phase

@@ -14,8 +14,8 @@ from confman_tui.load.schedule import default_open_loop_users
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.previous_run import PreviousRun
 from confman_tui.results.statistics.repeats import merge_repeats
-from confman_tui.results.thresholds.asked import configured_thresholds, for_run
 from confman_tui.results.thresholds.grammar import Threshold
+from confman_tui.results.thresholds.selection import configured_thresholds, for_run
 from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted
 from confman_tui.session.running.canary import write_canaries
 from confman_tui.session.running.conclusion import conclude

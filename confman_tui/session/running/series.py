@@ -14,11 +14,11 @@ from confman_tui.results.late_phantoms import step_stem
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.statistics.repeats import runs_of
 from confman_tui.results.tables.series_table import step_value_text
+from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import Level, Phase, SeriesEnded, SeriesStepEnded, SweepRefused
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import SeriesStep, effective_settings, plan_for, run_scenario
 from confman_tui.session.session import Session
-from confman_tui.session.target.existing_data import refuse_writes
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import SWEEP_SCENARIOS, Scenario
 from confman_tui.settings.setting import SWEEP

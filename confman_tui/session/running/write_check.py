@@ -16,11 +16,11 @@ from confman_tui.cluster.caught_up import CatchUpTracker, LaggingNode, nodes_to_
 from confman_tui.cluster.states import ClusterView
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.results.task_errors import UNVERIFIED
+from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.cluster_access.dataset import Progress
 from confman_tui.session.events import Phase, VerificationEnded
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.session.target.connection import ClusterConnection
-from confman_tui.session.target.dataset import Progress
 from confman_tui.settings.fault_kinds import ALL_FAULTS, CUT_OFF, REMOVES_NODE
 
 

@@ -8,8 +8,8 @@ from typing import Protocol
 from confman_tui.history.write_verdict import BrokenKey
 from confman_tui.results.late_phantoms import drill_with_phantoms, result_with_phantoms, series_with_phantoms
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.session.saving.run_keeping import RunSaver
 from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.run_saver import RunSaver
 from confman_tui.settings.scenarios import DRILL_NAME
 
 

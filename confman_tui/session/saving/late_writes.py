@@ -6,13 +6,13 @@ import asyncio
 import contextlib
 from collections.abc import Callable, Sequence
 
-from confman_tui.checks.durability.late import LatePhantomResult, RefusedWrites
+from confman_tui.checks.durability.late_phantoms import LatePhantomResult, RefusedWrites
 from confman_tui.core.clock import Clock
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import BrokenKey
+from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import LateWritesFound, Level, NoticeGiven, Phase, PhaseChanged, Sink
 from confman_tui.session.saving.run_recorder import ScenarioRun
-from confman_tui.session.target.connection import ClusterConnection
 
 READ_TIMEOUT_ON_QUIT_S = 1.0
 

@@ -14,8 +14,8 @@ from pathlib import Path
 
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.states import ClusterView
+from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
-from confman_tui.load.saturation import GeneratorSample
 from confman_tui.results.files.output_folder import ResultsError, path_of, publish, scratch_folder
 from confman_tui.results.files.timeline_csv import TimelineWriter
 from confman_tui.results.store.latency_log import READ_LOG, WRITE_LOG, LatencyLog

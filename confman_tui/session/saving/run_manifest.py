@@ -7,10 +7,10 @@ from typing import Any
 import msgspec
 
 from confman_tui.load.run_model import RunPlan
-from confman_tui.results.store.circumstances import RunEnvironment
 from confman_tui.results.store.manifest import ClusterInfo, Manifest, MonitoringInfo, RunKind
+from confman_tui.results.store.process_info import RunEnvironment
 from confman_tui.results.store.run_folder import id_for
-from confman_tui.session.target.connection import ClusterConnection
+from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import Routing, Target
 

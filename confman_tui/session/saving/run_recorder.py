@@ -7,21 +7,20 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 
+from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import Basis, NodeAvailability, ReadAvailability
-from confman_tui.checks.reads.judgement import ReadsVerdict
 from confman_tui.clients.metrics.activity import NodeActivity
+from confman_tui.cluster.polling_mode import WatchUse
 from confman_tui.cluster.states import ClusterView
-from confman_tui.cluster.watch_mode import WatchUse
 from confman_tui.core.clock import Clock
 from confman_tui.core.cores import usable_cores
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_UNWRITTEN, ExitReason
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.engine import Engine
-from confman_tui.load.generator_use import GeneratorUseTotals
+from confman_tui.load.metrics.generator_use import GeneratorUseTotals
+from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.load.run_model import Cause, RunOutcome, RunPlan, SecondSample
-from confman_tui.load.saturation import GeneratorBoundDetector, GeneratorSample
-from confman_tui.results.account import RunTimeline
 from confman_tui.results.files.timeline_csv import (
     downtime_mark,
     election_mark,
@@ -33,7 +32,9 @@ from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.results.store.writer import ResultWriter
 from confman_tui.results.thresholds.grammar import Threshold
+from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.verdict import STOPPED_EARLY
+from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import (
     ElectionMeasured,
     Event,
@@ -50,7 +51,6 @@ from confman_tui.session.monitors.streams import StreamMonitor
 from confman_tui.session.monitors.threshold_watch import ThresholdWatch
 from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.session.saving.run_files import RunFiles
-from confman_tui.session.target.connection import ClusterConnection
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule, format_schedule
 from confman_tui.settings.scenarios import Target, name_with_users

@@ -13,10 +13,10 @@ from confman_tui.results.files.health_json import health_document
 from confman_tui.results.formatting import iso, wrapped
 from confman_tui.results.printed_summary import CommandOutput
 from confman_tui.results.tables.health_tables import findings_table, health_headline, members_table
+from confman_tui.session.cluster_access.connect_errors import ignored_variables, why_no_leader
+from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.cluster_access.data_hashes import with_data_compared
 from confman_tui.session.session import Session
-from confman_tui.session.target.connect_errors import ignored_variables, why_no_leader
-from confman_tui.session.target.connection import ClusterConnection
-from confman_tui.session.target.data_hashes import with_data_compared
 from confman_tui.session.watch.unlisted import UnlistedMembers
 
 MIN_POLLING_S = 0.3

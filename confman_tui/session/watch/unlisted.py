@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from confman_tui.clients.bounds import MAX_HEALTH_BYTES
 from confman_tui.core.errors import ClusterError
-from confman_tui.session.target.connection import ClusterConnection
+from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.systems.members import ReportsLiveness
 
 EVERY_S = 5.0

@@ -7,19 +7,19 @@ from collections.abc import Iterator
 
 from confman_tui.cluster.health.model import CONTRADICTIONS, Problem, Severity
 from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
-from confman_tui.cluster.watched import WatchSummary
+from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_OK, EXIT_THRESHOLD, EXIT_UNHEALTHY, ExitReason
 from confman_tui.results.files.output_folder import check_writable
 from confman_tui.results.model import ThresholdState
-from confman_tui.results.thresholds.asked import for_watch
+from confman_tui.results.monitoring_text import watch_headline
 from confman_tui.results.thresholds.evaluation import check_value, election_value
-from confman_tui.results.thresholds.words import threshold_failure_text
+from confman_tui.results.thresholds.selection import for_watch
+from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import THRESHOLD_FAILED, Verdict, verdict_from_reasons
-from confman_tui.results.watch_words import watch_headline
+from confman_tui.session.cluster_access.connect_errors import ignored_variables
+from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.events import ClusterChanged, ElectionMeasured, Event, FactObserved, HealthChanged, Sink
 from confman_tui.session.session import CLEAN_WITHIN_S, Session
-from confman_tui.session.target.connect_errors import ignored_variables
-from confman_tui.session.target.connection import MakeDemo
 from confman_tui.session.watch.unlisted import UnlistedMembers
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import MONITORING

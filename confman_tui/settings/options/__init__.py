@@ -18,9 +18,9 @@ from confman_tui.settings.options.demo import DemoOptions
 from confman_tui.settings.options.faults import FaultOptions
 from confman_tui.settings.options.general import GeneralOptions
 from confman_tui.settings.options.load import RunOptions
+from confman_tui.settings.options.monitoring import WatchOptions
 from confman_tui.settings.options.results import EXPORT_FORMATS, REPORT_FORMATS, ResultOptions
-from confman_tui.settings.options.screen import TuiOptions
-from confman_tui.settings.options.watching import WatchOptions
+from confman_tui.settings.options.tui import TuiOptions
 from confman_tui.settings.options.workers import MAX_WORKERS, WorkerOptions
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.setting import Setting

@@ -4,6 +4,19 @@ Each parser takes the text and raises ValueError with the end of a sentence ("mu
 puts the setting's name before it.
 """
 
+from confman_tui.settings.values.input_text import closest, quote_input, replace_lookalikes, tidy
+from confman_tui.settings.values.locations import (
+    address,
+    election_timeout,
+    file,
+    folder,
+    host_port,
+    ports,
+    server_name,
+    terminal_size,
+    urls,
+    with_scheme,
+)
 from confman_tui.settings.values.numbers import (
     KB,
     MAX_ENTRIES,
@@ -22,21 +35,7 @@ from confman_tui.settings.values.numbers import (
     rate,
     rates,
 )
-from confman_tui.settings.values.places import (
-    address,
-    election_timeout,
-    file,
-    folder,
-    host_port,
-    ports,
-    server_name,
-    terminal_size,
-    urls,
-    with_scheme,
-)
-from confman_tui.settings.values.times import probe, seconds, since, whole_seconds
-from confman_tui.settings.values.typed import closest, quote_input, replace_lookalikes, tidy
-from confman_tui.settings.values.words import (
+from confman_tui.settings.values.strings import (
     FALSE,
     OFF,
     Verify,
@@ -51,6 +50,7 @@ from confman_tui.settings.values.words import (
     threshold,
     verify,
 )
+from confman_tui.settings.values.times import probe, seconds, since, whole_seconds
 
 __all__ = [
     "FALSE",

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from decimal import Decimal
 from itertools import pairwise
 
-from confman_tui.settings.values.typed import quote_input, tidy
+from confman_tui.settings.values.input_text import quote_input, tidy
 
 KB = 1024
 MB = 1024 * KB

@@ -10,9 +10,9 @@ from decimal import Decimal
 from itertools import pairwise
 from typing import Literal
 
+from confman_tui.settings.values.input_text import quote_input, tidy
 from confman_tui.settings.values.numbers import number, split_unit
-from confman_tui.settings.values.typed import quote_input, tidy
-from confman_tui.settings.values.words import FALSE, TRUE
+from confman_tui.settings.values.strings import FALSE, TRUE
 
 _UNITS = {
     **dict.fromkeys(("ms", "msec", "msecs", "millisecond", "milliseconds"), Decimal("0.001")),

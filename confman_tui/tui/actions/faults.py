@@ -13,9 +13,9 @@ from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import fault_kinds, followers
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.on_thread import on_thread
-from confman_tui.tui.screens.asks import DrillDialog
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.fault import FaultDialog, PartitionDialog
+from confman_tui.tui.screens.forms import DrillDialog
 
 
 class FaultActions(BaseApp):

@@ -6,8 +6,8 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.store.run_folder import EVENTS
 from confman_tui.results.store.run_store import RunStore, StoredRun
 from confman_tui.tui.base_app import BaseApp
-from confman_tui.tui.kept_runs import replaying
 from confman_tui.tui.keys.availability import why_history_unavailable
+from confman_tui.tui.run_history import replaying
 
 
 class HistoryActions(BaseApp):
@@ -17,7 +17,7 @@ class HistoryActions(BaseApp):
         if self.screen is not self.dashboard:
             return
         # imported here, so that the program's start does not wait for it
-        from confman_tui.tui.kept_runs.history_screen import HistoryCallbacks, HistoryScreen
+        from confman_tui.tui.run_history.history_screen import HistoryCallbacks, HistoryScreen
 
         self.clear_notifications()  # notes would cover its first rows
         host = HistoryCallbacks(self.toast, lambda: why_history_unavailable(self.state), self._replay)

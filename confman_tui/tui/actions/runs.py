@@ -7,13 +7,14 @@ from confman_tui.settings import scenarios
 from confman_tui.settings.options.load import CAPACITY_SCENARIO
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.settings.volume import Volume
-from confman_tui.tui import numbers, updates
+from confman_tui.tui import numbers
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.table import RUN_PREFIX
-from confman_tui.tui.screens.asks import SweepDialog
 from confman_tui.tui.screens.capacity import CapacityChoice, CapacityDialog
 from confman_tui.tui.screens.choice import ChoiceDialog
 from confman_tui.tui.screens.confirm import ConfirmDialog
+from confman_tui.tui.screens.forms import SweepDialog
+from confman_tui.tui.state import updates
 
 RATE_STEP = 1.1
 """Factor of one step of the rate: a step up and a step down give the same rate again."""

@@ -7,8 +7,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from confman_tui.cluster.elections import FaultKind
+from confman_tui.cluster.polling_mode import PROBE_IDLE_S
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
-from confman_tui.cluster.watch_mode import PROBE_IDLE_S
 from confman_tui.results.formatting import short_seconds
 from confman_tui.results.model import Outage
 from confman_tui.tui.charts.axis import TimeAxis

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import deque
 from dataclasses import dataclass
 
-from confman_tui.checks.reads.judgement import StaleRead
+from confman_tui.checks.reads.analysis import StaleRead
 from confman_tui.session.events import RegistersRead
 from confman_tui.tui.history.acks import AckStore
 

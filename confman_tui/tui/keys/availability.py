@@ -10,8 +10,8 @@ from confman_tui.session.events import Phase
 from confman_tui.settings.fault_kinds import ENDS_PROCESS, LINK_FAULTS
 from confman_tui.tui.keys.table import ACTIONS, RUN_PREFIX, shown_key
 from confman_tui.tui.node_names import name_of
-from confman_tui.tui.rows import Row
-from confman_tui.tui.state import DISRUPTIVE_FAULTS, UiState
+from confman_tui.tui.state.rows import Row
+from confman_tui.tui.state.ui_state import DISRUPTIVE_FAULTS, UiState
 from confman_tui.tui.text import clean
 
 MIN_DRILL_VOTERS = 3

@@ -14,7 +14,6 @@ from confman_tui.session.event_log.replay import RecordedEvents, ReplayClock, Re
 from confman_tui.session.events import Event, GeneratorLimitReached, LateWritesFound, NoticeGiven, VerificationEnded
 from confman_tui.tui.app import ActionsByCommand, ConfmanApp, actions_by_command, bindings
 from confman_tui.tui.base_app import Panes
-from confman_tui.tui.frame import Frame, ReplayPosition
 from confman_tui.tui.keys.availability import KeyContext, why_unavailable
 from confman_tui.tui.keys.hints import KeyHint, hints
 from confman_tui.tui.keys.table import KeyTable
@@ -23,7 +22,8 @@ from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.replay.keyframes import Bookmark, Keyframes
 from confman_tui.tui.replay.keys import REPLAY, replay_keymap
 from confman_tui.tui.start_options import UiOptions
-from confman_tui.tui.state import UiState
+from confman_tui.tui.state.frame import Frame, ReplayPosition
+from confman_tui.tui.state.ui_state import UiState
 
 FEED_S = 0.1
 LEAD_S = 2.0

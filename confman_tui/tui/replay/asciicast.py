@@ -10,7 +10,7 @@ from rich.color import ColorSystem
 from rich.control import Control
 from textual.strip import Strip
 
-from confman_tui.tui.escape_codes import SegmentWriter
+from confman_tui.tui.terminal.escape_codes import SegmentWriter
 
 _BEGIN = "\x1b[?25l\x1b[0m\x1b[2J\x1b[H"
 """xterm sequences: cursor off, default colours, clear the screen."""

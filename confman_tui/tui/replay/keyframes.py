@@ -10,13 +10,13 @@ from dataclasses import dataclass, replace
 from confman_tui.cluster.elections import Election
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, Event, FaultCaused
-from confman_tui.tui import updates
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.election_card import text as election_text
 from confman_tui.tui.history.history import History
-from confman_tui.tui.log import fault_text
-from confman_tui.tui.run_fit import WindowFitter
-from confman_tui.tui.state import UiState
+from confman_tui.tui.state import updates
+from confman_tui.tui.state.event_log import fault_text
+from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.state.window_fitter import WindowFitter
 
 MIN_EVENTS_APART = 1_500
 """Applying this many events takes some 30 ms."""

@@ -13,7 +13,7 @@ from confman_tui.settings import ResolvedSettings, Settings, check_keys, themes
 from confman_tui.settings.setting import WATCH
 from confman_tui.tui.keys.table import binding_ids
 from confman_tui.tui.replay.app import ReplayApp
-from confman_tui.tui.run_screen import run_and_report
+from confman_tui.tui.run_app import run_and_report
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
 

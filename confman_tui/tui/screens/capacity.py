@@ -15,8 +15,8 @@ from confman_tui.results.thresholds.objective import DEFAULT_LATENCY, applies
 from confman_tui.settings import from_fields
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.keys.table import describe_mix
-from confman_tui.tui.screens.asks import AskDialog
 from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.forms import AskDialog
 
 
 class CapacityChoice(NamedTuple):

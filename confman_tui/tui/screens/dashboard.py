@@ -15,7 +15,6 @@ from textual.message import Message
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.charts.vitals import VITALS
-from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import shown_key
@@ -29,25 +28,26 @@ from confman_tui.tui.layout import (
     with_table,
     with_thresholds,
 )
-from confman_tui.tui.rows import Row
-from confman_tui.tui.scenario_menu import long_menu, short_menu
-from confman_tui.tui.state import UiState
+from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.rows import Row
+from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 from confman_tui.tui.widgets import offline
 from confman_tui.tui.widgets.cards import NodeCards
 from confman_tui.tui.widgets.elections_pane import ElectionsPane
-from confman_tui.tui.widgets.graph import HeartbeatGraph, LatencyGraph, ThroughputGraph, TimeGraph, VitalGraph
+from confman_tui.tui.widgets.graphs.graph import HeartbeatGraph, LatencyGraph, ThroughputGraph, TimeGraph, VitalGraph
+from confman_tui.tui.widgets.graphs.live_histogram import LiveHistogram
+from confman_tui.tui.widgets.graphs.streams import LeaseGraph, WatchGraph
+from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 from confman_tui.tui.widgets.header import Header
 from confman_tui.tui.widgets.keybar import KeyBar
 from confman_tui.tui.widgets.last_run import LastRun
-from confman_tui.tui.widgets.live_histogram import LiveHistogram
 from confman_tui.tui.widgets.log_pane import EventLogPane, LastEvent
 from confman_tui.tui.widgets.members_pane import MembersPane
 from confman_tui.tui.widgets.running_row import RunningRow, running_or_last_row
+from confman_tui.tui.widgets.scenario_menu import long_menu, short_menu
 from confman_tui.tui.widgets.scenario_table import ScenarioTable
-from confman_tui.tui.widgets.stream_graphs import LeaseGraph, WatchGraph
 from confman_tui.tui.widgets.threshold_row import ThresholdRow
-from confman_tui.tui.widgets.timeline import ClusterTimeline
 
 TABLE_SHARE = (0.57, 76, 124)
 """Width of the table beside the log: its share of the terminal, and its minimum and maximum in cells."""

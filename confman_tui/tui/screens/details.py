@@ -10,8 +10,7 @@ from textual.app import ComposeResult
 from textual.containers import Container
 from textual.widgets import Static
 
-from confman_tui.load.generator_use import GeneratorUseTotals
-from confman_tui.results.account import incidents_of
+from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import (
     count,
@@ -21,17 +20,18 @@ from confman_tui.results.formatting import (
 from confman_tui.results.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.tables import run_tables as tables
-from confman_tui.results.tables.election_words import incidents_table
+from confman_tui.results.tables.election_text import incidents_table
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.operations import live_operations_table, operations_table
 from confman_tui.results.tables.sentences import comparison_line, generator_bound_line
+from confman_tui.results.timeline.run_timeline import incidents_of
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card
 from confman_tui.tui.node_names import name_of
-from confman_tui.tui.rows import Row
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.findings import finding_blocks
-from confman_tui.tui.screens.sheet import Block, ResultDialog, text_block
+from confman_tui.tui.screens.result_dialog import Block, ResultDialog, text_block
+from confman_tui.tui.state.rows import Row
 from confman_tui.tui.verdict import sentence
 
 

@@ -11,9 +11,9 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
-from confman_tui.tui.log import Topic, next_topic
 from confman_tui.tui.screens.dialog import Box, Dialog
-from confman_tui.tui.state import UiState
+from confman_tui.tui.state.event_log import Topic, next_topic
+from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.widgets.log_pane import lines_of
 
 MAX_EVENTS = 300

@@ -16,7 +16,7 @@ from confman_tui.results.tables.findings import findings_table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.sheet import Block, ResultDialog, table_lines, text_block
+from confman_tui.tui.screens.result_dialog import Block, ResultDialog, table_lines, text_block
 
 
 def finding_blocks(findings: Sequence[Finding], title: str = "Checks") -> list[Block]:

@@ -12,8 +12,8 @@ from textual.widgets import Static
 from confman_tui.results.tables.health_tables import HEALTH_TONES, findings_table, health_headline, members_table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.sheet import ResultDialog, text_block
-from confman_tui.tui.state import UiState
+from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
+from confman_tui.tui.state.ui_state import UiState
 
 _OFFER = "h compares data hashes (etcd; not during a run). Each member reads its whole database."
 

@@ -7,8 +7,8 @@ from textual.widgets import Input
 
 from confman_tui.session.events import ConfigurationChanged
 from confman_tui.settings import Settings, from_fields
-from confman_tui.tui.screens.asks import AskDialog
 from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.forms import AskDialog
 
 
 def _number(value: float | None) -> str:

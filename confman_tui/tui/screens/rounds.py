@@ -19,8 +19,8 @@ from confman_tui.tui.election_card import bars
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.findings import finding_blocks
-from confman_tui.tui.screens.sheet import ResultDialog, text_block
-from confman_tui.tui.state import UiState
+from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
+from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.verdict import sentence
 
 MAX_ROUND_GRAPHS = 10

@@ -18,8 +18,8 @@ from confman_tui.session.events import Phase
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.sheet import ResultDialog, text_block
-from confman_tui.tui.state import UiState
+from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
+from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
 from confman_tui.tui.verdict import sentence
 

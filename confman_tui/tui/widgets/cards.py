@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 
 from textual.app import ComposeResult
@@ -16,11 +17,10 @@ from confman_tui.settings.fault_kinds import PAST_TENSE, format_amount
 from confman_tui.settings.values import format_size
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS
-from confman_tui.tui.charts.spark import sparkline
 from confman_tui.tui.colours import STATE_HELP, ThemeStyles
-from confman_tui.tui.frame import Frame
 from confman_tui.tui.layout import CardStyle
 from confman_tui.tui.node_names import name_of
+from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import Part, clean, fit, line
 from confman_tui.tui.widgets.card_metrics import metrics_line
 from confman_tui.tui.widgets.lines import Lines
@@ -32,6 +32,27 @@ HEAD_WIDTH, ALIGNED_WIDTH = 22, 76
 MIN_SPARKLINE_WIDTH = 8
 """The node's CPU use is hidden if it would leave the sparkline fewer cells."""
 KEEP_UNDONE_S = 30.0
+
+
+_BLOCKS = "▁▂▃▄▅▆▇█"
+
+
+def sparkline(values: Sequence[float | None], width: int, ceiling: float | None = None, floor: float = 0.5e-3) -> str:
+    """Return the last ``width`` values as blocks, right-aligned, with ``·`` for None. Heights are logarithmic from
+    ``floor`` to ``ceiling``, so that a spike does not flatten the rest. The ceiling defaults to the largest value, and
+    is at least twenty times the floor, so that noise stays flat."""
+    shown = list(values)[-width:] if width > 0 else []
+    known = [value for value in shown if value is not None]
+    top = max(ceiling if ceiling is not None else max(known, default=0.0), floor * 20)
+    scale = (len(_BLOCKS) - 1) / math.log(top / floor)
+    blocks = []
+    for value in shown:
+        if value is None:
+            blocks.append("·")
+            continue
+        height = round(math.log(max(value, floor) / floor) * scale)
+        blocks.append(_BLOCKS[min(height, len(_BLOCKS) - 1)])
+    return "".join(blocks).rjust(max(width, 0))
 
 
 class NodeCard(Lines):

@@ -8,8 +8,8 @@ from textual.content import Content
 
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_card import one_line, seconds_of
-from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.table import shown_key
+from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.widgets.lines import FrameLines
 
 

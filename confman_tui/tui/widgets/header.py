@@ -8,11 +8,11 @@ from textual.content import Content
 
 from confman_tui.cluster.health.model import ClusterHealth, Health, Problem
 from confman_tui.results.tables.health_tables import HEALTH_TONES, tolerance_text
-from confman_tui.tui import status
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.table import shown_key
+from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import Part, line
+from confman_tui.tui.widgets import header_parts
 from confman_tui.tui.widgets.lines import FrameLines
 
 
@@ -23,20 +23,25 @@ class Header(FrameLines):
         state = frame.state
         name = Part("confman-tui", f"bold {look.accent}", 1)
         if frame.replay is not None:
-            name = status.replay_badge(frame.replay, look)
-        own = status.generator(frame, look) if state.watched is None else []
+            name = header_parts.replay_badge(frame.replay, look)
+        own = header_parts.generator(frame, look) if state.watched is None else []
         health = _health(state.health, look)
-        first = line(width, [name, *health, *status.cluster(state, look), *status.polling_interval(state, look)], own)
-        right = status.activity(frame, look, width)
+        first = line(
+            width, [name, *health, *header_parts.cluster(state, look), *header_parts.polling_interval(state, look)], own
+        )
+        right = header_parts.activity(frame, look, width)
         if frame.events_behind is not None:
             behind = "1 event" if frame.events_behind == 1 else f"{frame.events_behind} events"
             held = f" ‖ view held · {behind} behind · {shown_key('hold', frame.state.keymap)} resumes "
             right = [Part(held, look.pill(look.warn), 1, f" ‖ held · {behind} behind ")]
-        left = [status.writes_badge(frame, look), status.leadership(state, look)]
+        left = [header_parts.writes_badge(frame, look), header_parts.leadership(state, look)]
         if state.watched is not None:
-            left, right = [status.leader_badge(state.watched, frame, look)], [status.elections(state.watched, look)]
+            left, right = (
+                [header_parts.leader_badge(state.watched, frame, look)],
+                [header_parts.elections(state.watched, look)],
+            )
         if state.health is not None and (blocked := _unavailable_badge(state.health, look)) is not None:
-            left = [blocked, status.leadership(state, look)]
+            left = [blocked, header_parts.leadership(state, look)]
         if height == 1 and frame.replay is not None:
             left = [name, *left]
         second = line(width, left, right)

@@ -13,8 +13,8 @@ from confman_tui.results.verdict import STOPPED_EARLY, State
 from confman_tui.tui import verdict
 from confman_tui.tui.charts.axis import format_clock
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.frame import Frame
-from confman_tui.tui.state import UiState
+from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part, clean, line
 from confman_tui.tui.widgets.lines import FrameLines
 

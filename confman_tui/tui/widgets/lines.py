@@ -11,7 +11,7 @@ from textual.strip import Strip
 from textual.style import Style
 
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.frame import Frame
+from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.textual_hacks import DirectCellsWidget
 
 

@@ -14,9 +14,9 @@ from textual.message import Message
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_card import card
-from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.table import shown_key
-from confman_tui.tui.log import LogLine, Topic, next_topic
+from confman_tui.tui.state.event_log import LogLine, Topic, next_topic
+from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import MAX_CHARACTERS, fit, wrap
 from confman_tui.tui.widgets.lines import Lines
 

@@ -8,8 +8,8 @@ from textual.content import Content
 
 from confman_tui.results.tables.health_tables import SEVERITY_TONES, members_table
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.table import shown_key
+from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import fit
 from confman_tui.tui.widgets.lines import FrameLines
 

@@ -11,11 +11,11 @@ from confman_tui.session.events import Phase
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.frame import Frame
 from confman_tui.tui.node_names import name_of
-from confman_tui.tui.state import UiState
-from confman_tui.tui.status import unlisted_leader_text
+from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean, fit, wrap
+from confman_tui.tui.widgets.header_parts import unlisted_leader_text
 from confman_tui.tui.widgets.lines import Lines
 
 

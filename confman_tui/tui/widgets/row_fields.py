@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from confman_tui.session.events import Phase
 from confman_tui.tui import numbers
-from confman_tui.tui.frame import Frame
-from confman_tui.tui.rows import Row, RowStatus
+from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.verdict import mark
-from confman_tui.tui.widgets.change import change_of, format_change
+from confman_tui.tui.widgets.throughput_change import change_of, format_change
 
 
 def row_fields(frame: Frame, row: Row) -> dict[str, str]:

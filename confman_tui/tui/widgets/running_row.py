@@ -10,15 +10,15 @@ from textual.content import Content
 from confman_tui.session.events import Phase
 from confman_tui.tui import verdict
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.frame import Frame
-from confman_tui.tui.rows import Row, RowStatus
-from confman_tui.tui.scenario_menu import other_runs
-from confman_tui.tui.state import UiState
+from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.rows import Row, RowStatus
+from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part, line
-from confman_tui.tui.widgets.change import change_of, change_style
 from confman_tui.tui.widgets.last_run import batch_parts
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.row_fields import row_fields
+from confman_tui.tui.widgets.scenario_menu import other_runs
+from confman_tui.tui.widgets.throughput_change import change_of, change_style
 
 
 def running_or_last_row(state: UiState) -> Row | None:

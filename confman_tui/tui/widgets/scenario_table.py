@@ -15,14 +15,14 @@ from textual.message import Message
 
 from confman_tui.results.verdict import GENERATOR_BOUND, label_of
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.frame import Frame
 from confman_tui.tui.keys.table import shown_key
-from confman_tui.tui.rows import Row, RowStatus
+from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.text import fit
 from confman_tui.tui.verdict import style
-from confman_tui.tui.widgets.change import change_of, change_style
 from confman_tui.tui.widgets.lines import Lines
 from confman_tui.tui.widgets.row_fields import row_fields
+from confman_tui.tui.widgets.throughput_change import change_of, change_style
 
 
 @dataclass(frozen=True, slots=True)

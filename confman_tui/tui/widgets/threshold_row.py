@@ -10,9 +10,9 @@ from textual.content import Content
 
 from confman_tui.results.model import ThresholdResult, ThresholdState
 from confman_tui.results.thresholds.grammar import ThresholdError, parse_saved
-from confman_tui.results.thresholds.words import GLYPHS, STATE_LABELS, current_value_text
+from confman_tui.results.thresholds.text import GLYPHS, STATE_LABELS, current_value_text
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.frame import Frame
+from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import clean, fit
 from confman_tui.tui.widgets.lines import FrameLines
 

@@ -22,8 +22,8 @@ from hashlib import blake2b
 from pathlib import Path
 from typing import Final
 
-from confman_tui.clients.api import Entry
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import Entry
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests
 from confman_tui.core.errors import EXIT_USAGE, ClusterError

@@ -10,8 +10,8 @@ import contextlib
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from confman_tui.clients.api import Entry, KeyReadOnlyError
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import Entry, KeyReadOnlyError
 from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests, Progress, StoppedError
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import (

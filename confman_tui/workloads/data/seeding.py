@@ -12,8 +12,8 @@ import secrets
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
-from confman_tui.clients.api import Entry
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import Entry
 from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests, Progress, StoppedError
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import Tier, is_ours, namespaces_of

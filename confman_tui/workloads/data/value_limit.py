@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from confman_tui.clients.api import UnreachableError
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import UnreachableError
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.settings.tiers import PROBE_NAMESPACE

@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from typing import Generic, TypeVar
 
 from confman_tui.clients import bounds
-from confman_tui.clients.answers import error_of
-from confman_tui.clients.api import KeyReadOnlyError, KeyRefusedError, RejectedError
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import KeyReadOnlyError, KeyRefusedError, RejectedError
+from confman_tui.clients.responses import error_of
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import Kind, Operation

@@ -2,7 +2,7 @@
 
 import asyncio
 
-from confman_tui.checks.durability.late import LatePhantomResult, RefusedWrites
+from confman_tui.checks.durability.late_phantoms import LatePhantomResult, RefusedWrites
 from confman_tui.clients.client import ClusterClient
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_outcome import WriteOutcome, value_digest

@@ -7,7 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from confman_tui.checks.reads.judgement import ReadGuarantee, analyse_reads
+from confman_tui.checks.reads.analysis import ReadGuarantee, analyse_reads
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.linearizability import Interval, Search
 from confman_tui.history.operation import Operation

@@ -1,7 +1,7 @@
 import pytest
 
+from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import read_promise, reads_finding
-from confman_tui.checks.reads.judgement import ReadsVerdict
 from confman_tui.systems import SYSTEMS
 
 

@@ -18,9 +18,9 @@ from confman_tui.history import operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine
 from confman_tui.load.run_model import Cause, SecondSample
-from confman_tui.load.workers.gate import ENDLESS_MESSAGE_TEXT
-from confman_tui.load.workers.messages import MessageKind, Pulse, RunBroken, TroubleSeen, WorkerDrained
 from confman_tui.load.workers.plan import WorkerPlan
+from confman_tui.load.workers.protocol.gate import ENDLESS_MESSAGE_TEXT
+from confman_tui.load.workers.protocol.messages import MessageKind, Pulse, RunBroken, TroubleSeen, WorkerDrained
 from tests.support.fake_worker import (
     FakeWorker,
     connected,
@@ -173,8 +173,8 @@ BAD: dict[str, Bad] = {
 
 def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port, server, monkeypatch):
     # neither being late nor flooding may depend on how fast this machine is
-    monkeypatch.setattr("confman_tui.load.workers.master.LATE_S", DEADLINE_S)
-    monkeypatch.setattr("confman_tui.load.workers.worker_record._MESSAGES_PER_S", 60)
+    monkeypatch.setattr("confman_tui.load.workers.master_side.master.LATE_S", DEADLINE_S)
+    monkeypatch.setattr("confman_tui.load.workers.master_side.worker_record._MESSAGES_PER_S", 60)
     monkeypatch.setattr("locust.runners.HEARTBEAT_LIVENESS", DEADLINE_S)  # heartbeats wait behind the flood
     with port.joined(len(BAD) + 1) as fakes:
         port.engine.set_targets(server.url, (server.url,))

@@ -13,10 +13,10 @@ import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine, EngineBusyError
-from confman_tui.load.histogram import decode
+from confman_tui.load.metrics.histogram import decode
 from confman_tui.load.run_model import SecondSample
-from confman_tui.load.workers.launcher import Launcher
-from confman_tui.load.workers.merge import SecondsMerger
+from confman_tui.load.workers.master_side.launcher import Launcher
+from confman_tui.load.workers.master_side.merge import SecondsMerger
 from confman_tui.load.workers.plan import WaitProgress, WorkerError, WorkerPlan
 from confman_tui.settings.scenarios import Reads, Target
 from confman_tui.settings.worker_token import VARIABLE
@@ -424,7 +424,7 @@ def test_an_address_that_cannot_be_listened_on_is_reported_in_a_sentence(bare, w
 MASTER = """
 import sys
 from confman_tui.load.engine import Engine
-from confman_tui.load.locust_setup import prepare_locust
+from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.load.run_model import RunPlan
 from dataclasses import replace
 from tests.support.load_runs import plan

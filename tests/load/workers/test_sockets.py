@@ -10,10 +10,15 @@ import zmq
 from locust.exception import RPCError
 from locust.rpc import Message
 
-from confman_tui.load.workers import gate
-from confman_tui.load.workers.envelope import MAX_WORKER_MESSAGE_BYTES
-from confman_tui.load.workers.gate import CHUNK_BYTES, ENDLESS_MESSAGE_TEXT, MAX_BUFFERED_BYTES
-from confman_tui.load.workers.sockets import MAX_UNJOINED_BYTES, MAX_UNJOINED_CONNECTIONS, MasterSocket, WorkerSocket
+from confman_tui.load.workers.protocol import gate
+from confman_tui.load.workers.protocol.envelope import MAX_WORKER_MESSAGE_BYTES
+from confman_tui.load.workers.protocol.gate import CHUNK_BYTES, ENDLESS_MESSAGE_TEXT, MAX_BUFFERED_BYTES
+from confman_tui.load.workers.protocol.sockets import (
+    MAX_UNJOINED_BYTES,
+    MAX_UNJOINED_CONNECTIONS,
+    MasterSocket,
+    WorkerSocket,
+)
 from tests.support.hubs import on_a_hub
 from tests.support.waiting import DEADLINE_S, wait_for
 

@@ -9,8 +9,8 @@ import pytest
 from confman_tui.clients.tls import TlsOptions
 from confman_tui.core.errors import EXIT_NO_CLUSTER, UsageError
 from confman_tui.load.engine import Engine
+from confman_tui.load.workers.certificate_check import first_certificate_error
 from confman_tui.load.workers.plan import WorkerError, WorkerPlan
-from confman_tui.load.workers.trust import first_certificate_error
 from confman_tui.settings.worker_token import VARIABLE
 from tests.support.hubs import on_a_hub
 from tests.support.load_runs import plan, replace, wait_until

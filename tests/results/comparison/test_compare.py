@@ -9,11 +9,11 @@ import pytest
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.errors import UsageError
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.histogram import LatencyCounts, encode
+from confman_tui.load.metrics.histogram import LatencyCounts, encode
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError
 from confman_tui.results.comparison.table import comparison_text
-from confman_tui.results.comparison.words import summary
+from confman_tui.results.comparison.text import summary
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.store.manifest import ClusterInfo, MonitoringInfo
 from confman_tui.results.store.run_store import StoredRun

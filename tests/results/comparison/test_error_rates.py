@@ -9,7 +9,6 @@ import random
 
 import pytest
 
-from confman_tui.results.comparison.judging import compare_metrics
 from confman_tui.results.comparison.metrics import (
     ELECTIONS,
     FAILED,
@@ -19,6 +18,7 @@ from confman_tui.results.comparison.metrics import (
     WRITE_LATENCIES,
 )
 from confman_tui.results.comparison.model import ComparisonVerdict
+from confman_tui.results.comparison.significance import compare_metrics
 
 PAIRS = 200
 RUNS = 5

@@ -2,9 +2,9 @@
 
 import pytest
 
-from confman_tui.results.comparison.judging import compare_metrics
 from confman_tui.results.comparison.metrics import STALL
 from confman_tui.results.comparison.model import ComparisonVerdict
+from confman_tui.results.comparison.significance import compare_metrics
 
 
 @pytest.mark.parametrize(

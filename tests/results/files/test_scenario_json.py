@@ -6,12 +6,12 @@ from pathlib import Path
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.elections import ElectionCause
-from confman_tui.cluster.watch_mode import WatchPace, WatchUse
+from confman_tui.cluster.polling_mode import WatchPace, WatchUse
 from confman_tui.core.errors import ExitReason
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
-from confman_tui.load.generator_use import GAUGES, GeneratorUse, MeanAndMax
+from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
+from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import UncorrectedLatencies
-from confman_tui.load.saturation import GeneratorBound
 from confman_tui.results.files.scenario_json import result_from, scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
 from confman_tui.results.findings import findings_of

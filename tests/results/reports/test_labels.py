@@ -12,7 +12,7 @@ from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.results.model import RunFault
 from confman_tui.results.reports.building import report_of
-from confman_tui.results.reports.circumstances import cluster_text
+from confman_tui.results.reports.conditions import cluster_text
 from confman_tui.results.reports.evidence_picture import evidence_picture
 from confman_tui.results.reports.html import html
 from confman_tui.results.reports.model import RunData

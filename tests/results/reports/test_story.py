@@ -6,14 +6,14 @@ import pytest
 
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
-from confman_tui.results.account import RunTimeline
-from confman_tui.results.cluster_events import ClusterChanged, ElectionMeasured, WindowClosed
 from confman_tui.results.files.timeline_rows import Timeline, read_timeline
 from confman_tui.results.reports.building import report_of
+from confman_tui.results.reports.chart_data import MAX_ROWS_DRAWN, time_chart_data
 from confman_tui.results.reports.sources import data_of
-from confman_tui.results.reports.story import MAX_ROWS_DRAWN, time_chart_data
 from confman_tui.results.reports.time_pictures import throughput, time_charts
 from confman_tui.results.store.run_store import RunStore
+from confman_tui.results.timeline.cluster_events import ClusterChanged, ElectionMeasured, WindowClosed
+from confman_tui.results.timeline.run_timeline import RunTimeline
 from tests.support import screen_runs
 from tests.support.report_runs import the_election, timeline
 from tests.support.result_samples import NODES, START

@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.checks.reads.judgement import ReadsVerdict
+from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.core.errors import EXIT_NO_SUCCESS, UsageError
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.previous_run import PreviousRun
-from confman_tui.results.statistics.opening import first_seconds_differ
+from confman_tui.results.statistics.first_seconds import first_seconds_differ
 from confman_tui.results.statistics.repeats import median_of, merge_repeats, spreads, values_of
 from confman_tui.results.store.manifest import ClusterInfo, write_manifest
 from confman_tui.results.tables.results_table import results_table

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.results.contents import results_only
 from confman_tui.results.files.output_folder import ResultsError, publish
 from confman_tui.results.files.summary import save_result
+from confman_tui.results.results_only import results_only
 from confman_tui.results.store.manifest import read_manifest
 from confman_tui.results.store.run_folder import RUNS, RunFolder
 from confman_tui.results.store.run_store import RunStore

@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.elections import ElectionCause
-from confman_tui.cluster.watch_mode import WatchPace, WatchUse
+from confman_tui.cluster.polling_mode import WatchPace, WatchUse
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause
 from confman_tui.results.tables.peaks import peak_lines

@@ -3,15 +3,15 @@
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.thresholds.asked import (
+from confman_tui.results.thresholds.listing import help_text
+from confman_tui.results.thresholds.metrics import METRICS
+from confman_tui.results.thresholds.selection import (
     check,
     configured_thresholds,
     for_run,
     planned_scenarios,
     runnable_names,
 )
-from confman_tui.results.thresholds.listing import help_text
-from confman_tui.results.thresholds.metrics import METRICS
 from confman_tui.settings import resolve
 from confman_tui.settings.resolution import Flags
 from confman_tui.settings.scenarios import by_name

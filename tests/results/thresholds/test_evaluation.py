@@ -5,12 +5,12 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.checks.reads.judgement import ReadsVerdict
+from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.cluster.elections import ElectionCause
-from confman_tui.cluster.watch_mode import WatchPace, WatchUse
+from confman_tui.cluster.polling_mode import WatchPace, WatchUse
 from confman_tui.core.percentiles import percentile
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
-from confman_tui.load.histogram import LatencyCounts, decode_buckets, encode
+from confman_tui.load.metrics.histogram import LatencyCounts, decode_buckets, encode
 from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.files.scenario_json import result_from, scenario_document
 from confman_tui.results.files.series_files import read_series, save_series
@@ -23,7 +23,7 @@ from confman_tui.results.tables.series_table import series_table
 from confman_tui.results.thresholds import evaluation
 from confman_tui.results.thresholds.evaluation import check_final
 from confman_tui.results.thresholds.grammar import parse
-from confman_tui.results.thresholds.words import (
+from confman_tui.results.thresholds.text import (
     format_threshold_value,
     threshold_count_text,
     threshold_failure_text,

@@ -9,7 +9,7 @@ import pytest
 
 from confman_tui.session.event_log.event_codec import EVENT_TYPES, EventCodec, EventLineError, UnknownEventError
 from confman_tui.session.events import Event, Level, NoticeGiven, SampleRecorded
-from confman_tui.tui.charts.latency_classes import LatencyBuckets
+from confman_tui.tui.state.latency_buckets import LatencyBuckets
 from tests.support.any_value import AnyValue
 from tests.support.screen_story import START, drill, election_run, sample, saturated_run, stall
 

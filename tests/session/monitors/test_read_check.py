@@ -7,8 +7,8 @@ from dataclasses import replace
 import pytest
 from msgspec import structs
 
+from confman_tui.checks.reads.analysis import ReadGuarantee, ReadsVerdict
 from confman_tui.checks.reads.finding import check_reads, reads_finding
-from confman_tui.checks.reads.judgement import ReadGuarantee, ReadsVerdict
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.elections import Fault, FaultKind

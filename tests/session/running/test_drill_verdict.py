@@ -3,7 +3,7 @@
 import pytest
 
 from confman_tui.core import errors
-from confman_tui.load.saturation import GeneratorBound
+from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import DrillEnded
 from confman_tui.session.running.drill import with_load_verdict

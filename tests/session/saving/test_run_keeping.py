@@ -11,7 +11,7 @@ from hdrh.log import HistogramLogReader
 from confman_tui.cli import make_demo
 from confman_tui.core.errors import EXIT_UNWRITTEN
 from confman_tui.load.engine import EngineClosedError
-from confman_tui.load.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
+from confman_tui.load.metrics.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
 from confman_tui.results.store.run_folder import RUNS
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.session.event_log.event_reader import EventsReader

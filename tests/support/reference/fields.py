@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
-from confman_tui.load.generator_use import GAUGES
+from confman_tui.load.metrics.generator_use import GAUGES
 from confman_tui.load.run_model import Cause
 from confman_tui.settings.options import SETTINGS
 from tests.support.reference.blocks import MANUAL, blocks_of, replace_blocks, rows_of, table

@@ -21,7 +21,7 @@ from confman_tui.checks.registry import CHECKS, run_checks
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem
 from confman_tui.cluster.states import ClusterView, Fact
-from confman_tui.cluster.watched import WatchSummary
+from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.errors import ExitReason
 from confman_tui.faults.report import faults_finding
 from confman_tui.history import jepsen
@@ -29,7 +29,7 @@ from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import announcement
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.generator_use import GAUGES, GeneratorUse, MeanAndMax
+from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.comparison.document import comparisons_document
@@ -48,7 +48,7 @@ from confman_tui.results.store.run_store import RunStore, StoredRun
 from confman_tui.results.task_errors import locustfile_finding
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.session import events
-from confman_tui.session.target.connection import ClusterConnection
+from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.watch.watch_lines import last_line, lines_of
 from tests.support import program
 from tests.support.operations import log_of

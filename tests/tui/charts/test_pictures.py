@@ -22,10 +22,10 @@ from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, bucket_se
 from confman_tui.tui.charts.grid import Grid
 from confman_tui.tui.charts.lanes import Lanes, fit_label
 from confman_tui.tui.charts.palette import CAUSE_ROLES, LANE_GLYPHS, STATE_GLYPHS, role_colors, term_color
-from confman_tui.tui.charts.spark import sparkline
 from confman_tui.tui.charts.strips import Row, StripCache, changed_spans, row_of
 from confman_tui.tui.charts.ticks import LinearScale, LogScale, linear_top
 from confman_tui.tui.history.history import History
+from confman_tui.tui.widgets.cards import sparkline
 from tests.support.chart_history import NODES, SAMPLE, T0, Feed, view
 from tests.support.colour_vision import EYES, GROUNDS, contrast, distance
 

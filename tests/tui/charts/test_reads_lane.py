@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.checks.reads.judgement import ReadGuarantee, StaleRead
+from confman_tui.checks.reads.analysis import ReadGuarantee, StaleRead
 from confman_tui.cluster.states import NodeState
 from confman_tui.session.events import ClusterChanged, RegistersRead
 from confman_tui.tui.charts.axis import TimeWindow

@@ -15,9 +15,9 @@ from confman_tui.tui.base_app import STYLES
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.history.history import History
-from confman_tui.tui.widgets.graph import LatencyGraph, ThroughputGraph
-from confman_tui.tui.widgets.graph_base import PictureWidget
-from confman_tui.tui.widgets.timeline import ClusterTimeline
+from confman_tui.tui.widgets.graphs.base import PictureWidget
+from confman_tui.tui.widgets.graphs.graph import LatencyGraph, ThroughputGraph
+from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 from tests.support.chart_history import Feed
 from tests.support.waiting import until
 

@@ -14,7 +14,7 @@ from confman_tui.tui.replay import keyframes
 from confman_tui.tui.replay.app import ReplayApp
 from confman_tui.tui.replay.keyframes import Keyframe, Keyframes
 from confman_tui.tui.replay.keys import REPLAY, replay_keymap
-from confman_tui.tui.state import initial_state
+from confman_tui.tui.state.ui_state import initial_state
 from tests.support.event_files import record
 from tests.support.replayed import open_replay
 from tests.support.screen import NoLag, open_screen

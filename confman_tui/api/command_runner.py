@@ -1,0 +1,167 @@
+"""Runs the API's commands with the command line's own parser and headless front end."""
+
+from __future__ import annotations
+
+import io
+import os
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any, cast
+
+from confman_tui import cli, headless
+from confman_tui.api.pipe_messages import CONNECT, CommandReply, CommandRequest, FlagValues
+from confman_tui.core import errors
+from confman_tui.demo.processes.cluster import ProcessCluster
+from confman_tui.faults.control import DemoControl
+from confman_tui.results.files.scenario_json import scenario_document
+from confman_tui.results.printed_summary import CommandOutput
+from confman_tui.session.cluster_access.identify import nodes_of
+from confman_tui.session.exit_reasons import ExitReasons
+from confman_tui.settings import Settings, resolve
+from confman_tui.settings.command_line import parse
+from confman_tui.settings.options import SETTINGS
+from confman_tui.settings.resolution import Flags
+from confman_tui.settings.setting import BENCH, CAPACITY, DEMO, DRILL, STATUS
+
+_FRONT_ENDS = {
+    STATUS: headless.run_status,
+    BENCH: headless.run_headless,
+    DRILL: headless.run_drill,
+    CAPACITY: headless.run_capacity,
+}
+_SETTING_BY_FLAG = {flag.lstrip("-"): one for one in SETTINGS for flag in (one.name, one.alias) if flag}
+_WITHOUT_RESULT = frozenset(
+    ("help", "help-all", "help-keys", "help-thresholds", "version", "print-config", "results-only")
+)
+_CHOOSE_CLUSTER = frozenset(("demo", "nodes", "host", "context", "from-env"))
+_DEMO_READY_S = 60.0
+
+
+class CommandRunner:
+    """Remembers the flags of ``demo`` or ``connect``, and keeps a demo cluster running between commands."""
+
+    def __init__(self) -> None:
+        self._defaults: FlagValues = {}
+        self._demo: ProcessCluster | None = None
+
+    def run(self, request: CommandRequest) -> CommandReply:
+        """Raises ConfmanTuiError for bad flags, and if the demo cluster does not start."""
+        os.chdir(request.working_directory)
+        if request.command in (CONNECT, DEMO):
+            return self._open(request)
+        if fixed := [name for name in request.flags if _is_fixed_at_start(name)]:
+            raise errors.UsageError(f"--{fixed[0]} describes the cluster: give it to api.demo() or api.connect()")
+        settings = self._settings(request.command, request.flags, request.environment)
+        return self._execute(settings)
+
+    def close(self) -> None:
+        if self._demo is not None:
+            self._demo.stop()
+
+    def _open(self, request: CommandRequest) -> CommandReply:
+        flags = {**request.flags, "demo": True} if request.command == DEMO else request.flags
+        if request.command == CONNECT and flags.get("demo"):
+            raise errors.UsageError("api.connect() is for your own cluster; api.demo() starts a demo cluster")
+        for name, value in flags.items():
+            takers = _SETTING_BY_FLAG[name].commands if name in _SETTING_BY_FLAG else ()
+            _parse(next((command for command in _FRONT_ENDS if command in takers), BENCH), {name: value}, {})
+        self._defaults = flags
+        settings = self._settings(STATUS, {}, request.environment)
+        if request.command == CONNECT:
+            return _with_nodes(self._execute(settings), nodes_of(settings))
+        self._demo = cli.make_demo(settings)
+        self._demo.start()
+        if not self._demo.wait_ready(_DEMO_READY_S):
+            raise errors.ClusterError(f"the demo cluster has no leader after {_DEMO_READY_S:g} s")
+        return _with_nodes(CommandReply(), self._demo.urls)
+
+    def _settings(self, command: str, flags: FlagValues, environment: dict[str, str]) -> Settings:
+        inherited = {
+            name: value for name, value in self._defaults.items() if command in _SETTING_BY_FLAG[name].commands
+        }
+        overridden = {_SETTING_BY_FLAG.get(name) for name in flags}
+        given = {name: value for name, value in inherited.items() if _SETTING_BY_FLAG[name] not in overridden} | flags
+        if command == BENCH:
+            given["headless"] = True
+        variables = {} if self._defaults.get("demo") else dict(environment)
+        resolved = resolve(command, _parse(command, given, variables), variables)
+        cli.check_settings(resolved)
+        # Any later command may cut a link, so etcd always gets its relay.
+        settings = replace(resolved.settings, demo_relay=resolved.settings.demo and resolved.settings.system == "etcd")
+        # With a data folder, each run removes its keys instead of leaving that to the end of the demo cluster.
+        return replace(settings, demo_data=self._demo.data_folder) if self._demo else settings
+
+    def _execute(self, settings: Settings) -> CommandReply:
+        collector = _Collector()
+        _FRONT_ENDS[settings.command](settings, lambda _: cast(DemoControl, _RunningDemo(self._demo)), collector)
+        return collector.reply
+
+
+def _is_fixed_at_start(flag: str) -> bool:
+    name = _SETTING_BY_FLAG[flag].name if flag in _SETTING_BY_FLAG else ""
+    return name in _CHOOSE_CLUSTER or name.startswith(("demo-", "system", "etcd"))
+
+
+def _with_nodes(reply: CommandReply, nodes: Sequence[str]) -> CommandReply:
+    reply.nodes = list(nodes)
+    return reply
+
+
+def _parse(command: str, flags: FlagValues, variables: dict[str, str]) -> Flags:
+    """Parse the flags as a command line; settings that have no flag, like the password, go into ``variables``."""
+    words = [] if command == BENCH else [command]
+    for name, value in flags.items():
+        setting = _SETTING_BY_FLAG.get(name)
+        if name in _WITHOUT_RESULT:
+            raise errors.UsageError(f"--{name} runs nothing, so it is for the command line only")
+        if setting is not None and setting.env_only:
+            variables[setting.env or ""] = str(value)
+        elif isinstance(value, bool):
+            if value or setting is None or setting.switch:
+                words.append(f"--{name}" if value else f"--{name}=no")
+        elif isinstance(value, list) and setting is not None and setting.many:
+            words += [f"--{name}={item}" for item in value]
+        else:
+            words.append(f"--{name}={value if isinstance(value, str) else ','.join(value)}")
+    return parse(words).flags
+
+
+class _RunningDemo:
+    """The API's demo cluster as a session sees it: the end of the session does not stop it."""
+
+    def __init__(self, demo: ProcessCluster | None) -> None:
+        self._demo = demo
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._demo, name)
+
+    def wait_ready(self, deadline_s: float) -> bool:
+        """Return at once: a node that an earlier run left down is for the session to report."""
+        return True
+
+    def stop(self, timeout_s: float = 0.0) -> None:
+        pass
+
+
+class _Collector(headless.Printer):
+    """Builds the reply from what a headless command would print."""
+
+    def __init__(self) -> None:
+        super().__init__(io.StringIO())
+        self.reply = CommandReply()
+
+    def say(self, text: str) -> None:
+        self.reply.log.append(text)
+
+    def result(self, output: CommandOutput, *, as_json: bool) -> None:
+        self.reply.document, self.reply.summary = output.document(), output.summary()
+        self.reply.runs = [scenario_document(run) for run in output.runs]
+
+    def exit_reasons(self, reasons: ExitReasons) -> None:
+        reply = self.reply
+        texts = [reason.text for reason in sorted(reasons, key=lambda one: one.code != reasons.code)]
+        reply.exit_code = reasons.code
+        if not reply.summary or (not reply.runs and reasons.code in (errors.EXIT_USAGE, errors.EXIT_NO_CLUSTER)):
+            reply.error = "\n".join(texts) or "nothing was run"
+        elif unsaid := [text for text in texts if text not in reply.summary]:
+            reply.summary += f"\n\nexit code {reasons.code}: " + "\n".join(unsaid)

@@ -1,0 +1,91 @@
+"""Detects which system the nodes run, by sending each known system's status request."""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from itertools import product
+
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import UnknownSystemError, UnreachableError
+from confman_tui.core.errors import ClusterError
+from confman_tui.systems import SYSTEMS
+from confman_tui.systems.interface import Access, System
+from confman_tui.systems.signs import signs_of
+
+PROBE_TIMEOUT_S = 1.0
+
+
+@dataclass(frozen=True, slots=True)
+class DetectedSystem:
+    """The system that the nodes run."""
+
+    system: System
+    version: str = ""
+    """From the first node that was recognised; empty if it does not report one."""
+
+
+async def find_system(
+    nodes: Sequence[str], tls: ssl.SSLContext | None, among: Iterable[System] = SYSTEMS.values()
+) -> DetectedSystem | None:
+    """Return the system of the first node that is recognised, or None on a timeout. No API key is sent.
+
+    Raise ClusterError if a node runs none of the systems.
+    """
+    foreign: dict[str, list[str]] = {}
+    systems = tuple(among)
+    for system in systems:
+        asked, access = system.status_request, Access(SYSTEMS.reference_to(system))
+        async with ClusterClient(
+            "", nodes=nodes, tls=tls, timeout_s=PROBE_TIMEOUT_S, light=True, access=access
+        ) as client:
+            asking = [asyncio.create_task(_probe_version(client, node)) for node in nodes]
+            try:
+                for answer in asyncio.as_completed(asking):
+                    node, version, why = await answer
+                    if version is not None:
+                        return DetectedSystem(system, version)
+                    if why:
+                        foreign.setdefault(node, []).append(f"{asked.method} {asked.path} {why}")
+            finally:
+                for task in asking:
+                    task.cancel()
+    # A node that was late with one answer may still be known by it.
+    other = next(((node, answers) for node, answers in foreign.items() if len(answers) == len(systems)), None)
+    if other is None:
+        return await _detect_without_status(list(foreign), tls, systems)
+    node, answers = other
+    titles = " nor ".join(system.facts.title for system in systems)
+    is_none = f"is neither {titles}" if len(systems) > 1 else f"is not {titles}"
+    raise ClusterError(f"{node} {is_none}: {'; '.join(answers)}")
+
+
+async def _detect_without_status(
+    nodes: Sequence[str], tls: ssl.SSLContext | None, among: Sequence[System]
+) -> DetectedSystem | None:
+    """Recognize a node whose status request hangs, as it does with its disk, by a request that needs no disk."""
+    for system, node in product(among, nodes):
+        if (signs := signs_of(system)) is None or signs.responds is None:
+            continue
+        access = Access(SYSTEMS.reference_to(system))
+        async with ClusterClient("", tls=tls, timeout_s=PROBE_TIMEOUT_S, light=True, access=access) as client:
+            with suppress(ClusterError):
+                response = await client.invoke(node, signs.responds.request)
+                if signs.responds.holds(response.status, response.body):
+                    return DetectedSystem(system)
+    return None
+
+
+async def _probe_version(client: ClusterClient, node: str) -> tuple[str, str | None, str]:
+    """Return the node, its version (empty if unreported, None if unrecognised), and any foreign response."""
+    try:
+        return node, (await client.status(node)).version, ""
+    except UnreachableError:
+        return node, None, ""
+    except UnknownSystemError as error:
+        return node, None, str(error)
+    except ClusterError:
+        return node, "", ""  # it wants a user first, or has impossible values

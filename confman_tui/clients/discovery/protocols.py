@@ -1,0 +1,96 @@
+"""Finds out whether etcd endpoints serve the JSON gateway, gRPC or both. No password or token is sent."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import ssl
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.discovery.detection import PROBE_TIMEOUT_S
+from confman_tui.clients.errors import UnreachableError
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.core.errors import ClusterError
+from confman_tui.systems import ETCD
+from confman_tui.systems.interface import GRPC, HTTP, Access, Request, StatusError
+
+_STRAGGLERS_S = 0.3
+"""How long the other endpoints may take after the first: a paused member must not delay the start."""
+_TOO_OLD = re.compile(r"3\.[0-3]\.")
+
+
+@dataclass(slots=True)
+class EtcdProtocolSupport:
+    """Which protocols the etcd endpoints serve."""
+
+    version: str | None = None
+    """None if no endpoint responded as etcd; empty if the version needs a login."""
+    lacking: dict[str, str] = field(default_factory=dict)
+    """For each protocol that is not served everywhere, an endpoint without it."""
+
+
+class _NotServedError(Exception):
+    """The endpoint is up, but this protocol does not work there."""
+
+
+async def etcd_protocols(nodes: Sequence[str], tls: ssl.SSLContext | None) -> EtcdProtocolSupport:
+    """Request each endpoint's status over both protocols."""
+    served = EtcdProtocolSupport()
+    pending = {asyncio.create_task(_examine(node, tls, served)) for node in nodes}
+    try:
+        while pending and served.version is None:
+            _, pending = await asyncio.wait(pending, return_when=asyncio.FIRST_COMPLETED)
+        if pending:
+            await asyncio.wait(pending, timeout=_STRAGGLERS_S)
+    finally:
+        for task in pending:
+            task.cancel()
+        await asyncio.gather(*pending, return_exceptions=True)
+    return served
+
+
+async def _examine(node: str, tls: ssl.SSLContext | None, served: EtcdProtocolSupport) -> None:
+    async with _client(HTTP, tls) as http, _client(GRPC, tls) as grpc:
+        version, lacking = None, {}
+        for protocol, client in ((HTTP, http), (GRPC, grpc)):
+            try:
+                version = await _version(client, node)
+            except _NotServedError:
+                lacking[protocol] = node
+            except UnreachableError:
+                break
+        if version is not None and not (
+            HTTP in lacking and (_TOO_OLD.match(version) or await _is_peer_port(http, node))
+        ):
+            served.version = served.version or version
+            served.lacking |= lacking
+
+
+def _client(protocol: str, tls: ssl.SSLContext | None) -> ClusterClient:
+    return ClusterClient(
+        "", tls=tls, timeout_s=PROBE_TIMEOUT_S, light=True, access=Access(ETCD.facts.name, protocol=protocol)
+    )
+
+
+async def _version(client: ClusterClient, node: str) -> str:
+    try:
+        answer = await client.invoke(node, ETCD.status_request)
+        return ETCD.status(answer.status, answer.body).version
+    except StatusError as error:
+        # with authentication on, the gateway refuses every client certificate that has a common name
+        if not error.foreign and b"CommonName" not in answer.body:
+            return ""
+    except ClusterError as error:
+        if isinstance(error, UnreachableError) and error.kind is not PollKind.RESET:
+            raise
+    raise _NotServedError
+
+
+async def _is_peer_port(client: ClusterClient, node: str) -> bool:
+    """Return whether this is the port for Raft traffic, which serves gRPC too but must not get load."""
+    with suppress(ClusterError):
+        return (await client.invoke(node, Request("GET", "/raft/probing"))).status == 200
+    return False

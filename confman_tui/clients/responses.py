@@ -1,0 +1,85 @@
+"""A node's response, and the error to raise for an unexpected response."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from confman_tui.clients.errors import (
+    FullError,
+    KeyReadOnlyError,
+    KeyRefusedError,
+    NoLeaderError,
+    NotReplicatedError,
+    RedirectedAgainError,
+    RedirectedAwayError,
+    RejectedError,
+    UnknownSystemError,
+)
+from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, printable_line
+from confman_tui.clients.redirects import FOLLOWED_STATUSES, NO_LOCATION, format_location
+from confman_tui.core.errors import ClusterError
+from confman_tui.systems.interface import Meaning, Outcome, System
+
+_ERRORS: dict[Meaning, tuple[type[ClusterError], str]] = {
+    Meaning.NO_LEADER: (NoLeaderError, "no leader is known"),
+    Meaning.NOT_REPLICATED: (NotReplicatedError, "the write could not be replicated, its outcome is unknown"),
+    Meaning.BUSY: (NoLeaderError, ""),
+    Meaning.FULL: (FullError, ""),
+    Meaning.LOGIN: (KeyRefusedError, ""),
+    Meaning.FORBIDDEN: (KeyReadOnlyError, ""),
+    Meaning.REJECTED: (RejectedError, "the node failed on this request"),
+}
+"""The error class for each meaning, and its message if the system has no advice."""
+
+
+@dataclass(frozen=True, slots=True)
+class NodeResponse:
+    """A node's response with its complete body."""
+
+    node: str
+    status: int
+    body: bytes
+    redirected: bool
+    outcome: Outcome
+
+
+def error_of(response: NodeResponse, name: str, system: System) -> ClusterError:
+    """Return the error for an unexpected response. ``name`` is the node's name in the message."""
+    meaning, _, text = response.outcome
+    if meaning not in _ERRORS and (response.status >= 500 or response.status == 429):
+        text = text or printable_line(response.body[:1024].decode("utf-8", "replace")) or "no reason given"
+        transient = response.status in (429, *PROXY_ERROR_STATUSES)
+        return (NotReplicatedError if transient else RejectedError)(f"{response.status} from {name}: {text}")
+    if meaning not in _ERRORS:
+        return unknown_system_error(response, system)
+    kind, words = _ERRORS[meaning]
+    if meaning in (Meaning.BUSY, Meaning.REJECTED):
+        words = text or words
+    elif text and system.facts.is_plugin:
+        words = text
+    return kind(f"{response.status} from {name}: {system.facts.explain(response.outcome) or words}")
+
+
+def unknown_system_error(response: NodeResponse, system: System) -> UnknownSystemError:
+    text = printable_line(response.body[:1024].decode("utf-8", "replace"))
+    shown = f"{text!r}" if text else "an empty body"
+    return UnknownSystemError(
+        f"{response.node} answers {response.status} with something that is not {system.facts.title}'s: {shown}"
+    )
+
+
+def redirected_again_error(node: str, location: str) -> RedirectedAgainError:
+    return RedirectedAgainError(
+        f"redirected again: {node} redirects to {format_location(location)}, which redirects too"
+    )
+
+
+def redirected_away_error(node: str, status: int, location: str) -> RedirectedAwayError:
+    shown = format_location(location)
+    if status not in FOLLOWED_STATUSES:
+        why = "only 307 and 308 are followed"
+    elif shown == NO_LOCATION:
+        why = "it names no target"
+    else:
+        why = "that is not one of the given endpoints"
+    return RedirectedAwayError(f"redirected away: {node} answers {status} to {shown}, and {why}")

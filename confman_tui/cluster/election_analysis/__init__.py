@@ -1,0 +1,1 @@
+"""Times each election and determines its cause. No I/O."""

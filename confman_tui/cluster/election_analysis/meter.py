@@ -1,0 +1,249 @@
+"""Measures each election from cluster changes, faults and writes. No I/O."""
+
+from __future__ import annotations
+
+from collections import deque
+from dataclasses import replace
+
+from confman_tui.cluster.downtime.gaps import SETTLE_S, WriteStream
+from confman_tui.cluster.election_analysis.attribution import SLACK_S, InjectedFaults
+from confman_tui.cluster.election_analysis.cause import ResponseLog
+from confman_tui.cluster.election_analysis.open_election import ElectionStep, OpenElection
+from confman_tui.cluster.elections import Election
+from confman_tui.cluster.recovery import MAX_SPAN_S, rate_before, recovered_at
+from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, Fact, FactKind, Poll
+
+RECOVERY_LIMIT_S = 60.0
+"""How long to look for the recovery; after that it stays unknown."""
+FOLLOWING_LIMIT_S = 10.0
+"""How long after the new leader serves to wait for the others' agreement and the first write."""
+
+_MAX_READ_INTERVALS = 12_000
+"""Ten minutes at 50 ms each."""
+
+
+class ElectionMeter:
+    """Measures each election from its cause to the recovery of the throughput. Not thread-safe.
+
+    An election lasts from the loss of the leader until a leader serves, a write is acknowledged and all live nodes
+    agree. It is timed from the injected fault that explains it, or else from when the old leader last worked. A leader
+    that comes back by itself counts too. A second fault, or a leader that falls before any write was acknowledged,
+    belongs to the same election.
+
+    `on_fact` and `tick` return each election twice: when it is over, and when its recovery is known.
+    """
+
+    def __init__(
+        self, faults: InjectedFaults, writes: WriteStream, timeout_s: float = 0.0, *, transfers: bool = False
+    ) -> None:
+        """``timeout_s`` is the system's longest election timeout; ``transfers``: whether leaders can hand over."""
+        self._writes = writes
+        self._view: ClusterView | None = None
+        self._faults = faults
+        self._transfers = transfers
+        self._election_timeout_s = timeout_s
+        self._answers = ResponseLog(timeout_s)
+        self._leading_since = 0.0
+        self._term: int | None = None
+        self._advanced: deque[tuple[ElectionStep, int]] = deque(maxlen=64)
+        self._open: OpenElection | None = None
+        self._agreed: tuple[str, float] | None = None
+        self._reads: deque[tuple[float, float, int, int]] = deque(maxlen=_MAX_READ_INTERVALS)
+        self._load_since = float("-inf")
+        self._undisturbed_since = float("-inf")
+
+    @property
+    def under_way(self) -> bool:
+        return self._open is not None and self._open.ended is None
+
+    def load_changed(self, at: float) -> None:
+        """Record a change in the number of writers: throughput before and after can't be compared."""
+        self._load_since = at
+        if self._open is not None and self._open.ended is not None:
+            self._open = None
+        elif self._open is not None:
+            self._open.load_since = at
+
+    def add_reads(self, start: float, end: float, ok: int, failed: int) -> None:
+        """Record the reads that ended in [start, end). They count toward an election by their overlap."""
+        self._reads.append((start, end, ok, failed))
+
+    def polled(self, poll: Poll) -> None:
+        """Record a poll, after the facts that it produced."""
+        self._answers.add_poll(poll)
+        if self._open is not None:
+            self._open.polled(poll, self._answers)
+
+    def on_agreement(self, on: str | None, since: float | None) -> None:
+        """Record `ViewMachine.agreed_on` and `agreed_since` after each poll: nodes may agree before a leader serves."""
+        if not self._faults.isolated:
+            self._agreed = None if on is None or since is None else (on, since)
+            self._note_agreement()
+
+    def on_view(self, view: ClusterView) -> None:
+        """Take the view after a poll. While a node is isolated, the agreement of the others is read from it."""
+        self._view, opened = view, self._open
+        # A fault may be confirmed only after the leader was lost.
+        if opened is not None and opened.fault is None and opened.ended is None:
+            self._attribute_to_fault(opened)
+        isolated = self._faults.isolated
+        if not isolated:
+            return
+        others = [
+            node
+            for node in view.nodes
+            if node.node not in isolated and node.last_answer is not None and node.state not in NO_RESPONSE_STATES
+        ]
+        words = {(node.names_leader if node.ready else None, node.term) for node in others}
+        on = next(iter(words))[0] if len(words) == 1 else None
+        if on is None or on in isolated:
+            self._agreed = None
+        elif self._agreed is None or self._agreed[0] != on:
+            self._agreed = (on, max(node.last_answer or 0.0 for node in others))
+        self._note_agreement()
+
+    def on_fact(self, fact: Fact) -> tuple[Election, ...]:
+        seen = ElectionStep(fact.at, fact.uncertainty_s)
+        ended: tuple[Election, ...] = ()
+        if fact.kind is FactKind.LEADER_LOST and fact.node is not None:
+            ended = self._on_lost(fact, fact.node, seen)
+        elif fact.kind is FactKind.TERM_ADVANCED and fact.term is not None:
+            self._advanced.append((seen, fact.term))
+            self._on_term(seen, fact.term)
+        elif fact.kind is FactKind.ELECTED:
+            self._on_claim(seen, fact.term)
+        elif fact.kind is FactKind.LEADER_SERVING:
+            self._on_serving(fact, seen)
+        elif fact.kind is FactKind.ALL_AGREE and self._open is not None and fact.node == self._open.new_leader:
+            self._open.agree = self._open.agree or seen
+        elif fact.kind is FactKind.MEMBER_REMOVED and self._open is not None and fact.node == self._open.old_leader:
+            self._open.on_old_leader_removed(fact.at)
+        return ended
+
+    def tick(self, now: float) -> tuple[Election, ...]:
+        """Update the measurement; call after each `WriteStream.drain`."""
+        for node, (sent, acknowledged) in self._writes.latest_write_by_node.items():
+            self._answers.add_write(node, sent, acknowledged)
+        opened = self._open
+        if opened is None or opened.serving is None:
+            return ()
+        if opened.ended is None:
+            return self._end(opened, now) if self._is_over(opened, now) else ()
+        return self._recover(opened, now)
+
+    def unfinished(self) -> Election | None:
+        """Return the election in progress as far as it is known, for a run that ends during it."""
+        opened = self._open
+        return self._measure(opened) if opened is not None and opened.ended is None else None
+
+    def _measure(self, opened: OpenElection) -> Election:
+        election = opened.measure(self._writes, self._reads)
+        voters = [] if self._view is None else [member.label for member in self._view.membership.voters]
+        suspect = self._faults.suspect(opened.lost.at)
+        return opened.with_cause(election, voters, self._answers, suspect, transfers=self._transfers)
+
+    # Steps of an election
+
+    def _on_lost(self, fact: Fact, node: str, seen: ElectionStep) -> tuple[Election, ...]:
+        ended: tuple[Election, ...] = ()
+        opened = self._open
+        if opened is not None and opened.ended is None:
+            if opened.serving is None or not opened.has_new_write(self._writes):
+                opened.serving = opened.agree = opened.new_leader = opened.term_after = None
+                opened.last_lost_at = seen.at if node == opened.old_leader else opened.last_lost_at
+                return ()
+            ended = self._end(opened, seen.at)
+        known = fact.term if fact.term is not None else self._term
+        lost_seen = max(fact.at, fact.seen)
+        if self._view is not None and all(one.node != node for one in self._view.nodes):
+            seen = ElectionStep(seen.at, seen.at - self._last_sign_of_unlisted(seen.at - seen.uncertainty))
+        self._open = opened = OpenElection(None, seen.at - seen.uncertainty, node, known, seen, lost_seen)
+        opened.load_since = max(self._load_since, self._undisturbed_since)
+        opened.last_lost_at, opened.leading_since = seen.at, self._leading_since
+        self._attribute_to_fault(opened)
+        return ended
+
+    def _last_sign_of_unlisted(self, last_named: float) -> float:
+        """Return when an unlisted leader last worked. Followers name a dead leader, so only a write proves it."""
+        written = self._writes.last_ack_before(last_named) or 0.0
+        return min(last_named, max(written, last_named - self._election_timeout_s, self._leading_since))
+
+    def _attribute_to_fault(self, opened: OpenElection) -> None:
+        opened.fault = self._faults.blame(opened.old_leader, opened.lost.at)
+        if opened.fault is not None and opened.fault.command is None:
+            # a command takes effect at some later time, so the leader's last sign of life stays the origin
+            opened.origin = opened.fault.at
+        for seen, term in self._advanced:
+            if seen.at >= opened.origin - SLACK_S:
+                self._on_term(seen, term)
+
+    def _on_term(self, seen: ElectionStep, term: int) -> None:
+        opened = self._open
+        if opened is not None and opened.ended is None and opened.term is None and term > (opened.term_before or -1):
+            opened.term = seen
+
+    def _on_claim(self, seen: ElectionStep, term: int | None) -> None:
+        opened = self._open
+        if opened is None or opened.ended is not None:
+            return
+        opened.claim = opened.claim or seen
+        if term is not None:
+            self._on_term(seen, term)
+
+    def _on_serving(self, fact: Fact, seen: ElectionStep) -> None:
+        self._leading_since, self._term = fact.at, fact.term
+        opened = self._open
+        if opened is None or opened.ended is not None:
+            return
+        self._on_claim(seen, fact.term)
+        opened.serving, opened.serving_seen = seen, fact.seen or fact.at
+        opened.new_leader, opened.term_after = fact.node, fact.term
+        self._note_agreement()
+
+    def _note_agreement(self) -> None:
+        opened = self._open
+        if opened is None or self._agreed is None or opened.new_leader is None or opened.serving is None:
+            return
+        on, since = self._agreed
+        if on != opened.new_leader or since < opened.lost.at:
+            return
+        if opened.agree is None:
+            # Followers may have named it in answers before the one with its claim, but agreement counts from the claim
+            # on.
+            claimed = opened.claim or opened.serving
+            opened.agree = ElectionStep(max(since, claimed.at), opened.serving.uncertainty)
+
+    def _is_over(self, opened: OpenElection, now: float) -> bool:
+        given_up = now - opened.serving_seen > FOLLOWING_LIMIT_S
+        tried = self._writes.last_started
+        unwritten = tried is None or tried < opened.origin - SLACK_S
+        quiet = unwritten and now - opened.serving_seen > 1.0
+        settled = opened.agree is not None or bool(self._faults.isolated) or opened.term_after is None
+        return given_up or (settled and (quiet or opened.has_new_write(self._writes)))
+
+    def _end(self, opened: OpenElection, now: float) -> tuple[Election, ...]:
+        opened.ended = self._measure(opened)
+        first = opened.ended.first_write_s
+        self._undisturbed_since = now if first is None else opened.origin + first
+        return (opened.ended,)
+
+    def _recover(self, opened: OpenElection, now: float) -> tuple[Election, ...]:
+        ended = opened.ended
+        assert ended is not None
+        first = ended.first_write_s
+        if first is None or now - (opened.origin + first) > RECOVERY_LIMIT_S + MAX_SPAN_S:
+            self._open = None
+            return ()
+        history = self._writes.history
+        outage = opened.origin + min(0.0, first - (ended.without_writes_s or 0.0))
+        rate = rate_before(history, outage, opened.load_since)
+        if rate is None:
+            self._open = None
+            return ()
+        at = recovered_at(history, opened.origin + first, rate, now - SETTLE_S)
+        if at is None:
+            return ()
+        self._open = None
+        seconds = at - opened.origin
+        missed = rate * seconds - history.count_between(opened.origin, at)
+        return (replace(self._measure(opened), recover90_s=seconds, writes_missed=max(0.0, missed)),)

@@ -1,0 +1,189 @@
+"""Records when each step of an election in progress was seen. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, replace
+
+from confman_tui.cluster.downtime.gaps import WriteStream
+from confman_tui.cluster.election_analysis.cause import (
+    GONE_S,
+    ElectionEvidence,
+    RecentResponses,
+    ResponseLog,
+    diagnose_cause,
+)
+from confman_tui.cluster.election_analysis.transfer import transfer_evidence
+from confman_tui.cluster.elections import Election, ElectionCause, Fault
+from confman_tui.cluster.states import Poll, PollKind
+
+LEFT_WITHIN_S = 3.0
+"""A member that is gone from the list this soon after the election has left. Consul removes a failed one later."""
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionStep:
+    """When a step of an election was seen: the time at which the poll was sent."""
+
+    at: float
+    uncertainty: float
+    """How much earlier it may have happened, in seconds."""
+
+
+@dataclass(slots=True)
+class OpenElection:
+    """What is known so far about an election in progress, in absolute times."""
+
+    fault: Fault | None
+    origin: float
+    old_leader: str
+    term_before: int | None
+    lost: ElectionStep
+    lost_seen: float
+    """When the response that showed the loss arrived."""
+    term: ElectionStep | None = None
+    claim: ElectionStep | None = None
+    serving: ElectionStep | None = None
+    serving_seen: float = 0.0
+    agree: ElectionStep | None = None
+    new_leader: str | None = None
+    term_after: int | None = None
+    ended: Election | None = None
+    """The result, once only the recovery is still awaited."""
+    load_since: float = 0.0
+    """Since when the load had been constant when the leader was lost."""
+    last_lost_at: float = 0.0
+    """When the old leader was last lost: it may lead again for a moment without serving a write."""
+    leading_since: float = 0.0
+    """When the old leader was first seen to lead."""
+    joined: float | None = None
+    """When the old leader first named a leader in a higher term. A cut-off node may raise its term alone."""
+    stepped_down: bool = False
+    left: bool = False
+    """See `ElectionEvidence.left`."""
+    responses: RecentResponses | None = None
+    """The responses around the first sign of another leader, once they are complete."""
+
+    def polled(self, poll: Poll, log: ResponseLog) -> None:
+        if poll.node == self.old_leader and self.joined is None:
+            if poll.kind is not PollKind.ANSWER:
+                self.left = self.left or (self.stepped_down and poll.kind is PollKind.REFUSED and self.ended is None)
+            elif poll.ready and self._is_past_old_term(poll):
+                self.joined = poll.sent
+            elif not poll.ready and poll.term == self.term_before:
+                self.stepped_down = True
+        if self.responses is None and self.campaign is not None and poll.answered >= self.campaign.at + GONE_S:
+            self.responses = log.snapshot()
+
+    def _is_past_old_term(self, poll: Poll) -> bool:
+        """Return whether the old leader is in a higher term or, without terms, has stopped claiming to lead."""
+        return poll.role != "leader" if poll.term is None else poll.term > (self.term_before or 0)
+
+    @property
+    def campaign(self) -> ElectionStep | None:
+        """The first sign of a successor: a higher term or, on a system without terms, its claim."""
+        return self.term or (self.claim if self.term_before is None else None)
+
+    def on_old_leader_removed(self, at: float) -> None:
+        self.left = self.left or self.serving is None or at - self.serving.at < LEFT_WITHIN_S
+
+    def has_new_write(self, writes: WriteStream) -> bool:
+        """Return whether a write was acknowledged and processed since the new leader began to serve."""
+        until = writes.last_processed_ack
+        return self.serving is not None and until is not None and until > self.serving.at
+
+    def measure(self, writes: WriteStream, reads: Iterable[tuple[float, float, int, int]]) -> Election:
+        """Return the election as known so far. ``reads``: (start, end, succeeded, failed), weighted by overlap."""
+        serving = self.serving
+        steps = (self.lost, self.term, self.claim, serving, self.agree)
+
+        def since(step: ElectionStep | None) -> float | None:
+            # A poll sent just before the fault can be the first to be affected.
+            return None if step is None else max(0.0, step.at - self.origin)
+
+        gap = writes.history.longest_gap(self.origin, serving.at) if serving is not None else None
+        window, counts = gap if gap is not None and self.has_new_write(writes) else (None, False)
+        first = None if window is None or window.end is None else max(0.0, window.end - self.origin)
+        rounds = 0
+        if self.term_before is not None and self.term_after is not None:
+            rounds = max(0, self.term_after - self.term_before)
+        until = self.origin + first if first is not None else serving.at if serving is not None else self.lost.at
+        reads_ok, reads_failed = _reads_between(reads, self.origin, until)
+        return Election(
+            origin=self.origin,
+            fault=self.fault,
+            old_leader=self.old_leader,
+            new_leader=self.new_leader,
+            term_before=self.term_before,
+            term_after=self.term_after,
+            rounds=rounds,
+            lost_s=since(self.lost),
+            term_s=since(self.term) if rounds else None,
+            claim_s=since(self.claim),
+            serving_s=since(serving),
+            agree_s=since(self.agree),
+            first_write_s=first,
+            without_writes_s=window.seconds if window is not None and counts else None,
+            uncertainty_s=max(step.uncertainty for step in steps if step is not None),
+            write_uncertainty_s=window.uncertainty_s if window is not None else 0.0,
+            detected_s=max(0.0, self.lost_seen - self.origin),
+            writes_from_poll=window is not None and window.from_poll,
+            intended_writes=window.intended if window is not None and counts else 0,
+            longest_wait_s=window.longest_wait_s if window is not None and counts else 0.0,
+            reads_ok=reads_ok,
+            reads_failed=reads_failed,
+        )
+
+    def with_cause(
+        self, election: Election, voters: Collection[str], log: ResponseLog, suspect: str, *, transfers: bool
+    ) -> Election:
+        """Return the election with its cause, if a leader was elected or an injected fault is known.
+
+        For ``suspect``, see `ElectionEvidence`; ``transfers``: whether the system's leaders can hand over.
+        """
+        if election.stalled:
+            return election
+        fault, known = self.fault, self._evidence(voters, log, suspect)
+        handover = transfer_evidence(known, election) if transfers and known is not None else ""
+        if fault is not None:
+            of = "the old leader" if fault.node == self.old_leader else "another node, which left no quorum"
+            evidence = f"{fault.kind} of {of}" + ", which handed over" * bool(handover)
+            return replace(election, cause=ElectionCause.INJECTED, evidence=evidence, transfer=bool(handover))
+        if handover:
+            return replace(election, cause=ElectionCause.TRANSFER, evidence=handover, transfer=True)
+        if known is None:
+            return election
+        found = diagnose_cause(known)
+        return replace(election, cause=found.cause, evidence=found.evidence)
+
+    def _evidence(self, voters: Collection[str], log: ResponseLog, suspect: str) -> ElectionEvidence | None:
+        answers = self.responses or log.snapshot()
+        if self.serving is None or self.campaign is None or not answers.polls:
+            return None
+        polls = [poll for poll in answers.polls if poll.node in voters or poll.node == self.old_leader]
+        return ElectionEvidence(
+            self.old_leader,
+            len({*voters, self.old_leader}),
+            self.leading_since,
+            self.last_lost_at,
+            self.campaign.at,
+            self.serving.at,
+            self.joined,
+            replace(answers, polls=polls),
+            suspect,
+            log.look_back_s,
+            self.stepped_down,
+            self.left,
+        )
+
+
+def _reads_between(stretches: Iterable[tuple[float, float, int, int]], since: float, until: float) -> tuple[int, int]:
+    ok = failed = 0.0
+    for start, end, some_ok, some_failed in stretches:
+        length = end - start
+        within = min(end, until) - max(start, since)
+        share = within / length if length > 0 else float(since <= start <= until)
+        if share > 0:
+            ok += some_ok * share
+            failed += some_failed * share
+    return round(ok), round(failed)

@@ -1,0 +1,73 @@
+"""Tells a leadership transfer from an election after a timeout. No I/O.
+
+Nodes don't report transfers, so a successor that leads sooner than an election timeout is taken as the sign of one.
+"""
+
+from __future__ import annotations
+
+from itertools import pairwise
+
+from confman_tui.cluster.election_analysis.cause import GONE_S, ElectionEvidence
+from confman_tui.cluster.elections import Election
+from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
+
+MAX_TRANSFER_S = 0.7
+"""Less than the default election timeout of etcd, and the shortest of Consul, minus a heartbeat."""
+_HANDOVER_S = 0.3
+"""How long followers may still name a leader that has closed its port and is handing over."""
+_LEADERLESS_S = 0.2
+"""Nodes that were without a working leader for longer were waiting for a timeout."""
+
+
+def transfer_evidence(known: ElectionEvidence, election: Election) -> str:
+    """Return the evidence that this election was a transfer, as text; empty if there is none."""
+    fault, old_term = election.fault, election.term_before or 0
+    if election.rounds != 1 or election.new_leader == election.old_leader:
+        return ""
+    if fault is not None and (fault.command is None or fault.kind not in ENDS_PROCESS):
+        return ""  # SIGKILL, a pause and a cut link leave no chance to hand over
+    polls = [poll for poll in known.responses.polls if poll.sent >= known.leading_since]
+    answers = [poll for poll in polls if poll.kind is PollKind.ANSWER]
+    before = [poll for poll in answers if poll.term == old_term]
+    led = [poll for poll in before if poll.node == known.old_leader and poll.role == "leader"]
+    taken_over = min((poll.answered for poll in answers if (poll.term or 0) > old_term), default=None)
+    if not led or taken_over is None:
+        return ""
+    last_led = max(poll.sent for poll in led)
+    after = [poll for poll in polls if poll.node == known.old_leader and poll.sent > last_led]
+    closed = min((poll.answered for poll in after if poll.kind in (PollKind.REFUSED, PollKind.RESET)), default=None)
+    recent = [poll for poll in before if poll.sent >= known.campaigned_at - known.look_back_s]
+    if last_led > taken_over + _LEADERLESS_S or any(not poll.ready for poll in recent if _long_before(poll, known)):
+        return ""  # it did not know of its successor, or a follower had already given it up
+    quick = taken_over - last_led < MAX_TRANSFER_S
+    if closed is not None:
+        # After our own stop a handover is expected, and may be slow on a busy machine.
+        patience_s = MAX_TRANSFER_S if fault is not None and fault.kind is FaultKind.STOP else _HANDOVER_S
+        waited = any(poll.sent > closed + patience_s for poll in before)
+        # etcd closes its client port first, and keeps leading until the open requests have ended.
+        served = _wrote_throughout(known, last_led)
+        return "the old leader handed over and shut down" if served or (quick and not waited) else ""
+    own = [
+        poll for poll in polls if poll.node == known.old_leader and poll.sent >= known.campaigned_at - known.look_back_s
+    ]
+    responsive = all(poll.kind is PollKind.ANSWER for poll in own)
+    responsive = responsive and all(later.answered - one.sent < GONE_S for one, later in pairwise(own))
+    if quick and responsive and known.joined is not None and (election.without_writes_s or 0.0) < MAX_TRANSFER_S:
+        return "the old leader kept responding and followed its successor at once"
+    return ""
+
+
+def _wrote_throughout(known: ElectionEvidence, since: float) -> bool:
+    """Return whether writes succeeded from ``since`` to the new term, with no room for an election timeout."""
+    acknowledged = sorted(
+        at
+        for _, sent, at in known.responses.writes
+        if since + _LEADERLESS_S < sent and at < known.campaigned_at - _LEADERLESS_S
+    )
+    return bool(acknowledged) and known.campaigned_at - acknowledged[-1] < MAX_TRANSFER_S
+
+
+def _long_before(poll: Poll, known: ElectionEvidence) -> bool:
+    """Return whether the poll was sent too early to have seen a transfer in progress."""
+    return known.leading_since + _LEADERLESS_S < poll.sent < known.campaigned_at - _LEADERLESS_S

@@ -1,0 +1,328 @@
+"""Runs a demo cluster's nodes as local processes, and injects faults into them with signals."""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import http.client
+import os
+import signal
+import subprocess
+import threading
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from types import TracebackType
+from typing import Literal, Self
+from urllib.parse import urlsplit
+
+from confman_tui.clients.addresses import MAX_NODES
+from confman_tui.cluster.fault_command import FaultCommand
+from confman_tui.core.child_process.start import ChildProcess
+from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_PORT_TAKEN
+from confman_tui.demo.processes import ports as ports_of
+from confman_tui.demo.processes.data_folder import DataFolder
+from confman_tui.demo.processes.exit_text import LOG_FILE, exit_reason, recovery_advice, short_exit_reason
+from confman_tui.demo.storage import disk
+from confman_tui.demo.storage.disk import DamagedError
+from confman_tui.faults.control import EndedNode, FaultRefusedError
+from confman_tui.faults.shutdown import shutdown_of
+from confman_tui.systems import CONFMAN
+from confman_tui.systems.interface import StatusError, System
+
+
+@dataclass
+class NodeProcess:
+    """One node's process, and the faults injected into it."""
+
+    name: str
+    url: str
+    folder: Path
+    process: ChildProcess | None = None
+    paused: bool = False
+    isolated: bool = False
+    impaired: bool = False
+    killed: bool = False
+    """Killed or stopped by this program."""
+    end_reported: bool = False
+
+    @property
+    def exit_code(self) -> int | None:
+        """None while the process runs, and before it is started."""
+        return self.process.poll() if self.process is not None else None
+
+    @property
+    def pid(self) -> int | None:
+        """None if the process is not running."""
+        return self.process.pid if self.process is not None and self.process.poll() is None else None
+
+
+class ProcessCluster:
+    """The base of both demo clusters: the part of `DemoControl` that starts, stops and signals processes.
+
+    Subclasses implement `_launch`. All methods are thread-safe. Nodes always end with this process, even after SIGKILL.
+    """
+
+    system: System = CONFMAN
+    fsync: bool
+
+    def __init__(
+        self,
+        nodes: int,
+        ports: Sequence[int] | Literal["auto"] | None,
+        election_timeout_ms: tuple[int, int],
+        data_dir: Path | None,
+    ) -> None:
+        if not 1 <= nodes <= MAX_NODES:
+            raise UsageError(f"--demo-nodes {nodes}: a demo cluster has 1 to {MAX_NODES} nodes.")
+        low, high = election_timeout_ms
+        if not 100 <= low < high <= 120_000 or low > 60_000:
+            raise UsageError(
+                f"--demo-election-timeout {low}-{high}: give two times in ms, the first the smaller, from 100 to 60000."
+            )
+        self._election_timeout_ms = election_timeout_ms
+        self._ports = ports_of.choose(nodes, ports)
+        self._data_dir = data_dir
+        self._lock = threading.RLock()
+        self._folder: DataFolder | None = None
+        self._nodes: dict[str, NodeProcess] = {}
+
+    def _launch(self, node: NodeProcess, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
+        """Start the node's process, with its output on the descriptor ``log``. Raises OSError.
+
+        ``first`` says whether the whole cluster is starting.
+        """
+        raise NotImplementedError
+
+    # -- lifecycle
+
+    @property
+    def urls(self) -> tuple[str, ...]:
+        return tuple(f"http://{ports_of.HOST}:{port}" for port in self._ports)
+
+    @property
+    def pids(self) -> dict[str, int]:
+        """The process id of each running or paused node, by URL."""
+        with self._lock:
+            return {node.url: node.pid for node in self._nodes.values() if node.pid is not None}
+
+    @property
+    def data_folder(self) -> Path | None:
+        with self._lock:
+            return self._folder.path if self._folder is not None else None
+
+    def start(self) -> None:
+        """Start the nodes without waiting for them. Raises UsageError for a taken port or an unusable data folder."""
+        with self._lock:
+            if self._folder is not None:
+                return
+            for port in self._ports:
+                ports_of.check_free(port)
+            count, name = len(self._ports), self.system.facts.name
+            if self._data_dir is None:
+                self._folder = DataFolder.temporary(count, name)
+            else:
+                self._folder = DataFolder.persistent(self._data_dir, count, name)
+            atexit.register(self.stop)
+            self._nodes = {
+                url: NodeProcess(folder.name, url, folder)
+                for url, folder in zip(self.urls, self._folder.nodes, strict=True)
+            }
+            try:
+                for node in self._nodes.values():
+                    self._spawn(node, self._folder, first=True)
+            except BaseException:
+                self.stop()
+                raise
+
+    def _spawn(self, node: NodeProcess, folder: DataFolder, *, first: bool) -> None:
+        try:
+            # The user may have removed the folder, which is the way to bring back a node with damaged data.
+            node.folder.mkdir(mode=0o700, exist_ok=True)
+            log = disk.open_regular_file(node.folder / LOG_FILE, os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+            try:
+                node.process = self._launch(node, folder, log, first=first)
+            finally:
+                os.close(log)
+        except (OSError, DamagedError) as error:
+            why = error.strerror if isinstance(error, OSError) else error
+            raise UsageError(f"The demo cluster's {node.name} can't be started: {why}.") from None
+        node.paused = node.isolated = node.impaired = node.killed = node.end_reported = False
+
+    def wait_ready(self, deadline_s: float = 6.0) -> bool:
+        """Wait until there is a leader and all nodes are ready; False if that takes longer.
+
+        Nodes that refused to start on damaged data are not waited for while a majority is left; `take_ended` reports
+        them.
+
+        Raises:
+            ClusterError: a node has ended; says why, as far as its log does.
+            UsageError: another program took a node's port just before the node did.
+        """
+        end = time.monotonic() + deadline_s
+        while True:
+            states = [self._poll_status(url) for url in self._surviving_urls()]
+            if all(ready for ready, _ in states) and any(leads for _, leads in states):
+                return True
+            if time.monotonic() >= end:
+                return False
+            time.sleep(0.02)
+
+    def _poll_status(self, url: str) -> tuple[bool, bool]:
+        """Return whether a node is ready, and whether it leads."""
+        request = self.system.status_request
+        connection = http.client.HTTPConnection(urlsplit(url).netloc, timeout=0.5)
+        try:
+            connection.request(request.method, request.path, request.body, dict(request.headers))
+            response = connection.getresponse()
+            status = self.system.status(response.status, response.read())
+            return status.ready, status.leads
+        except (OSError, http.client.HTTPException, StatusError):
+            return False, False
+        finally:
+            connection.close()
+
+    def _surviving_urls(self) -> list[str]:
+        """Return the URLs of the nodes that have not exited. Raises like `wait_ready`."""
+        with self._lock:
+            ended = {node.url: code for node in self._nodes.values() if (code := node.exit_code) is not None}
+            for url, code in ended.items():
+                if code == EXIT_PORT_TAKEN:
+                    raise ports_of.port_taken_error(url.rpartition(":")[2], "Address already in use")
+            left = [url for url in self.urls if url not in ended]
+            for url, code in ended.items():
+                if code != EXIT_DAMAGED or len(left) <= len(self.urls) // 2:
+                    node = self._nodes[url]
+                    how = "did not start: it was" if code < 0 else "ended at once:"
+                    raise ClusterError(f"The demo cluster's node {url} {how} {exit_reason(node.folder, code)}.")
+            return left
+
+    @property
+    def ended(self) -> tuple[str, ...]:
+        """The nodes (URLs) whose process has ended, by a fault or by itself."""
+        with self._lock:
+            return tuple(node.url for node in self._nodes.values() if node.exit_code is not None)
+
+    def take_ended(self) -> tuple[EndedNode, ...]:
+        """Return the unexpected exits not reported yet; nothing while another operation on the nodes is running."""
+        if not self._lock.acquire(blocking=False):
+            return ()
+        try:
+            found = []
+            for node in self._nodes.values():
+                code = node.exit_code
+                if code is not None and not (node.killed or node.end_reported):
+                    node.end_reported = True
+                    why, way = exit_reason(node.folder, code), recovery_advice(node.folder, code)
+                    sentence = f"{node.url} exited unexpectedly: {why}; {way}"
+                    found.append(EndedNode(node.url, short_exit_reason(code), sentence))
+            return tuple(found)
+        finally:
+            self._lock.release()
+
+    def alive(self, node: str) -> bool:
+        """Return whether the node's process exists, even if paused; False for an unknown node."""
+        with self._lock:
+            found = self._nodes.get(node.rstrip("/"))
+            return found is not None and found.pid is not None
+
+    def stop(self, timeout_s: float = 3.0) -> None:
+        """End all nodes, and remove the temporary folder. Does nothing when nothing runs."""
+        with self._lock:
+            running = [node.process for node in self._nodes.values() if node.process is not None]
+            for process in running:
+                process.send_signal(signal.SIGTERM)
+                process.send_signal(signal.SIGCONT)
+            end = time.monotonic() + timeout_s
+            for process in running:
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    process.wait(max(0.0, end - time.monotonic()))
+                process.end(0.0)
+            self._nodes = {}
+            if self._folder is not None:
+                self._folder.close()
+                self._folder = None
+            atexit.unregister(self.stop)
+
+    def __enter__(self) -> Self:
+        self.start()
+        return self
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        self.stop()
+
+    # -- faults (NodeControl)
+
+    def kill(self, node: str) -> None:
+        """Send SIGKILL, and wait until the process is gone."""
+        with self._lock:
+            process = self._running_process(node)
+            self._find(node).killed = True
+            process.kill()
+            process.end(0.0)
+
+    def terminate(self, node: str) -> FaultCommand:
+        """Send SIGTERM."""
+        with self._lock:
+            process = self._running_process(node)
+            self._find(node).killed = True
+            process.send_signal(signal.SIGTERM)
+            return shutdown_of(process.pid, lambda: process.poll() is None)
+
+    def pause(self, node: str) -> None:
+        """Send SIGSTOP."""
+        with self._lock:
+            self._running_process(node).send_signal(signal.SIGSTOP)
+            self._find(node).paused = True
+
+    def resume(self, node: str) -> None:
+        """Send SIGCONT, which does nothing to a node that is not paused."""
+        with self._lock:
+            self._running_process(node).send_signal(signal.SIGCONT)
+            self._find(node).paused = False
+
+    def restart(self, node: str) -> None:
+        """Restart a node that was killed or has ended, with its data."""
+        with self._lock:
+            found, folder = self._find(node), self._folder
+            assert folder is not None  # the nodes are known while it is there
+            if found.pid is not None:
+                raise FaultRefusedError(
+                    f"{node} is already running (process {found.pid}); only an ended node can be restarted."
+                )
+            if found.process is not None:
+                found.process.end(0.0)
+            try:
+                self._spawn(found, folder, first=False)
+            except UsageError as error:
+                raise FaultRefusedError(str(error)) from None
+
+    def describe(self, node: str, kind: str = "", peer: str = "") -> str:
+        """Describe the target of a fault by its process id and command line."""
+        with self._lock:
+            found = self._find(node)
+            if found.process is None or found.pid is None:
+                return f"{node} has no running process"
+            state = (", paused" if found.paused else "") + (", isolated" if found.isolated else "")
+            state += ", with impaired links" if found.impaired else ""
+            return f"pid {found.pid}{state}: {found.process.command_line}"
+
+    def prepare(self, node: str) -> None:
+        """Do nothing: the node's process is already known."""
+
+    def _find(self, node: str) -> NodeProcess:
+        found = self._nodes.get(node.rstrip("/"))
+        if found is None:
+            known = ", ".join(self._nodes) or "none, it is not started"
+            raise FaultRefusedError(f"{node} is not a node of the demo cluster (its nodes: {known}).")
+        return found
+
+    def _running_process(self, node: str) -> ChildProcess:
+        found = self._find(node)
+        if found.process is None or found.pid is None:
+            raise FaultRefusedError(f"{node} has no running process; restart it first.")
+        return found.process

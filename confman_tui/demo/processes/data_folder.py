@@ -1,0 +1,214 @@
+"""The data folder of a demo cluster: a temporary one that is removed with it, or one that the user named."""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import os
+import re
+import shutil
+import tempfile
+from collections.abc import Sequence
+from pathlib import Path
+
+import msgspec
+
+from confman_tui.core.child_process.start import ChildProcess, start
+from confman_tui.core.errors import UsageError
+from confman_tui.core.processes import exists
+from confman_tui.demo.storage import disk, upgrade
+from confman_tui.demo.storage.disk import DamagedError
+
+_PREFIX = "confman-demo-"
+_OWNER_PID = re.compile(rf"{_PREFIX}(\d+)-")
+_LAYOUT_FILE = "cluster.json"
+_FORMAT = 2
+_MAX_LAYOUT_BYTES = 64 * 1024
+
+
+class _Layout(msgspec.Struct):
+    format: int
+    nodes: int
+    system: str = "confman"
+
+
+class DataFolder:
+    """A demo cluster's data folder, locked and prepared for a number of nodes.
+
+    ``cluster.json`` holds the number of nodes; ``node-1``, ``node-2`` … hold each node's journal, snapshot and log.
+    """
+
+    def __init__(self, path: Path, nodes: int, *, temporary: bool, lock: int) -> None:
+        self.path = path
+        self._temporary = temporary
+        self._lock = lock
+        self._remover: ChildProcess | None = None
+        self.nodes = [path / f"node-{number}" for number in range(1, nodes + 1)]
+
+    @classmethod
+    def temporary(cls, nodes: int, system: str = "confman") -> DataFolder:
+        """Create a folder that `close` removes, or a helper process if this program is killed.
+
+        Also removes abandoned folders. Raises UsageError.
+        """
+        remove_abandoned_folders()
+        try:
+            path = Path(tempfile.mkdtemp(prefix=f"{_PREFIX}{os.getpid()}-"))
+            folder = cls._open(path, nodes, system, temporary=True)
+        except OSError as error:
+            raise UsageError(
+                f"The demo cluster can't write to the temporary folder {tempfile.gettempdir()}: {error.strerror}."
+            ) from None
+        with contextlib.suppress(OSError):
+            folder._remover = start("confman_tui.demo.processes.remover", str(path), own_session=True)
+        return folder
+
+    @classmethod
+    def persistent(cls, path: Path, nodes: int, system: str = "confman") -> DataFolder:
+        """Open a folder named by the user, creating it if missing. Raises UsageError."""
+        try:
+            path.mkdir(parents=True, exist_ok=True)
+            return cls._open(path.resolve(), nodes, system, temporary=False)
+        except FileExistsError:
+            raise UsageError(f"--demo-data {path} is not a folder; name a folder for the cluster's data.") from None
+        except OSError as error:
+            raise UsageError(
+                f"--demo-data {path} can't be used: {error.strerror}; name a folder that you may write to."
+            ) from None
+
+    @classmethod
+    def _open(cls, path: Path, nodes: int, system: str, *, temporary: bool) -> DataFolder:
+        _check_no_other_files(path)
+        lock = _open_lock(path)
+        try:
+            try:
+                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                owner = os.read(lock, 32).decode("ascii", "replace").strip()
+                raise UsageError(
+                    f"--demo-data {path} is in use by another running program (process {owner or 'unknown'}); "
+                    "end that one first or name another folder."
+                ) from None
+            os.ftruncate(lock, 0)
+            os.pwrite(lock, str(os.getpid()).encode(), 0)
+            folder = cls(path, nodes, temporary=temporary, lock=lock)
+            _check_layout(path, folder.nodes, system)
+            for node in folder.nodes:
+                node.mkdir(mode=0o700, exist_ok=True)
+        except BaseException:
+            os.close(lock)
+            raise
+        return folder
+
+    @property
+    def inherited_fds(self) -> tuple[int, ...]:
+        """Descriptors for the nodes to inherit, so that the folder is not removed while a node runs."""
+        return (self._lock,) if self._temporary else ()
+
+    def close(self) -> None:
+        if self._lock < 0:
+            return
+        if self._temporary:
+            shutil.rmtree(self.path, ignore_errors=True)
+        if self._remover is not None:
+            self._remover.end(0.0)
+        os.close(self._lock)
+        self._lock = -1
+
+
+def _check_no_other_files(path: Path) -> None:
+    others = sorted(entry.name for entry in path.iterdir() if entry.name != "lock")
+    if others and _LAYOUT_FILE not in others:
+        raise UsageError(
+            f"--demo-data {path} holds other files ({others[0]}) and no demo cluster; name an empty or new folder."
+        )
+
+
+def _open_lock(path: Path) -> int:
+    try:
+        return disk.open_regular_file(path / "lock", os.O_RDWR | os.O_CREAT)
+    except DamagedError as error:
+        raise UsageError(f"--demo-data {path} can't be used: {error}; name another folder.") from None
+
+
+def _check_layout(path: Path, nodes: Sequence[Path], system: str) -> None:
+    layout = path / _LAYOUT_FILE
+    if not layout.exists() and not layout.is_symlink():
+        _write_layout(layout, _Layout(_FORMAT, len(nodes), system))
+        return
+    try:
+        found = msgspec.json.decode(disk.read_regular_file(layout, _MAX_LAYOUT_BYTES), type=_Layout)
+    except (msgspec.DecodeError, RecursionError, UnicodeDecodeError, DamagedError) as error:
+        raise UsageError(f"--demo-data {path} has an unreadable cluster.json ({error}); name another folder.") from None
+    if found.format > _FORMAT:
+        raise UsageError(
+            f"--demo-data {path} was made by a newer version of this program, whose files this one does not read; "
+            "use that version, or name another folder."
+        )
+    if found.system != system:
+        raise UsageError(
+            f"--demo-data {path} was made for {found.system}, not {system}; "
+            f"use --system {found.system} or name another folder."
+        )
+    if found.nodes != len(nodes):
+        raise UsageError(
+            f"--demo-data {path} was made for {found.nodes} node{'s' * (found.nodes != 1)}, not {len(nodes)}; "
+            f"use --demo-nodes {found.nodes} or name another folder."
+        )
+    if found.format < _FORMAT:
+        _upgrade(path, nodes)
+    upgrade.finish(nodes)
+
+
+def _write_layout(layout: Path, content: _Layout, *, fsync: bool = False) -> None:
+    fresh = layout.with_suffix(".new")
+    fd = disk.create(fresh)
+    try:
+        disk.write_all(fd, msgspec.json.encode(content))
+        if fsync:
+            disk.sync_file(fd)
+    finally:
+        os.close(fd)
+    fresh.replace(layout)
+    if fsync:
+        disk.sync_folder(layout.parent)
+
+
+def _upgrade(path: Path, nodes: Sequence[Path]) -> None:
+    try:
+        upgrade.prepare(nodes)
+        _write_layout(path / _LAYOUT_FILE, _Layout(_FORMAT, len(nodes)), fsync=True)
+    except DamagedError as error:
+        raise UsageError(
+            f"--demo-data {path} was made by an earlier version, and can't be upgraded: {error}. Nothing was changed; "
+            f"to continue with what the other nodes hold, remove the folder {error.path.parent}."
+        ) from None
+    except OSError as error:
+        raise UsageError(
+            f"--demo-data {path} was made by an earlier version, and can't be upgraded: {error.strerror}. Nothing was "
+            "changed; the upgrade needs as much space again as the folder has."
+        ) from None
+
+
+def remove_abandoned_folders() -> None:
+    """Remove the temporary folders of programs that were killed together with their remover process."""
+    for path in Path(tempfile.gettempdir()).glob(f"{_PREFIX}*"):
+        owner = _OWNER_PID.match(path.name)
+        if owner is not None and not exists(int(owner[1])):
+            with contextlib.suppress(OSError):
+                remove_unused(path)
+
+
+def remove_unused(path: Path) -> None:
+    """Remove a temporary folder of this user. Raises OSError (BlockingIOError if the folder is in use).
+
+    Only the lock is conclusive, because the owner may be in another pid namespace.
+    """
+    if path.is_symlink() or path.stat().st_uid != os.getuid():
+        return
+    with contextlib.ExitStack() as held:
+        with contextlib.suppress(FileNotFoundError):
+            lock = os.open(path / "lock", os.O_RDWR | os.O_CLOEXEC)
+            held.callback(os.close, lock)
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        shutil.rmtree(path, ignore_errors=True)

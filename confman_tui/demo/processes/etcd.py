@@ -1,0 +1,161 @@
+"""The demo cluster whose nodes are real etcd."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Literal
+
+from confman_tui.core.child_process.start import ChildProcess, start
+from confman_tui.core.errors import UsageError
+from confman_tui.demo.processes.cluster import NodeProcess, ProcessCluster
+from confman_tui.demo.processes.data_folder import DataFolder
+from confman_tui.demo.processes.etcd_links import EtcdLinks
+from confman_tui.faults.control import EndedNode, FaultRefusedError
+from confman_tui.systems import ETCD
+
+MAX_ELECTION_TIMEOUT_MS = 50_000
+"""etcd refuses a longer election timeout."""
+HEARTBEATS_PER_ELECTION_TIMEOUT = 10
+"""etcd's default ratio."""
+COMPACTION_RETENTION = "1m"
+"""By default etcd keeps all revisions, which under load would use up its quota within minutes."""
+
+
+class EtcdCluster(ProcessCluster):
+    """A `DemoControl` for etcd processes. Faults that drop single messages are refused: the relay sees only bytes.
+
+    The arguments are those of `DemoCluster`, with these differences. Only the first election timeout is used; etcd
+    waits up to twice as long. ``program`` defaults to the etcd on the PATH, ``heartbeat_ms`` to a tenth of the election
+    timeout. ``relay`` sends Raft traffic through the relay even without ``rtt_ms``, as link faults require. Raises
+    UsageError for a missing etcd or a wrong argument.
+    """
+
+    system = ETCD
+    fsync = True
+
+    def __init__(
+        self,
+        nodes: int = 3,
+        ports: Sequence[int] | Literal["auto"] | None = "auto",
+        election_timeout_ms: tuple[int, int] = (1000, 3000),
+        data_dir: Path | None = None,
+        *,
+        program: Path | None = None,
+        heartbeat_ms: int | None = None,
+        rtt_ms: int = 0,
+        relay: bool = False,
+    ) -> None:
+        super().__init__(nodes, ports, election_timeout_ms, data_dir)
+        if election_timeout_ms[0] > MAX_ELECTION_TIMEOUT_MS:
+            raise UsageError(f"--demo-election-timeout: etcd's is {MAX_ELECTION_TIMEOUT_MS} ms at most.")
+        found = shutil.which("etcd" if program is None else program.absolute())
+        if found is None:
+            raise UsageError(
+                f"--etcd {program} is not a program that can be started."
+                if program is not None
+                else "There is no etcd on the PATH: install it (Debian: apt install etcd-server; macOS: brew install "
+                "etcd; conda: conda install -c conda-forge etcd), or name its file with --etcd FILE."
+            )
+        self._program = str(Path(found).absolute())
+        self._heartbeat_ms = heartbeat_ms or election_timeout_ms[0] // HEARTBEATS_PER_ELECTION_TIMEOUT
+        self._rtt_ms = rtt_ms
+        self._relayed = nodes > 1 and (relay or rtt_ms > 0)
+        self._links: EtcdLinks | None = None
+        self._relay_end_reported = False
+
+    def _launch(self, node: NodeProcess, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
+        try:
+            if self._links is None:
+                self._links = EtcdLinks(folder.path, [path.name for path in folder.nodes], self._rtt_ms / 1000)
+                if self._relayed:
+                    self._links.start_relay()
+            self._links.heal(node.name)
+        except FaultRefusedError as error:
+            raise UsageError(f"{node.name} can't be started: {error}.") from None
+        self._links.connect(node.name)
+        arguments = (f"--{name}={value}" for name, value in self._etcd_flags(node).items())
+        return start(
+            "confman_tui.demo.processes.etcd_node",
+            *(str(node.folder), self._program, *arguments),
+            output=log,
+            own_session=True,
+            inherit=folder.inherited_fds,
+        )
+
+    def _etcd_flags(self, node: NodeProcess) -> dict[str, object]:
+        peers = {each.name: f"unix://{each.name}:0" for each in self._nodes.values()}
+        return {
+            "name": node.name,
+            "data-dir": node.folder / "data",
+            "listen-client-urls": node.url,
+            "advertise-client-urls": node.url,
+            "listen-peer-urls": peers[node.name],
+            "initial-advertise-peer-urls": peers[node.name],
+            "initial-cluster": ",".join(f"{name}={url}" for name, url in peers.items()),
+            "election-timeout": self._election_timeout_ms[0],
+            "heartbeat-interval": self._heartbeat_ms,
+            "auto-compaction-retention": COMPACTION_RETENTION,
+        }
+
+    def stop(self, timeout_s: float = 0.0) -> None:
+        """Kill the nodes: in a graceful shutdown the last ones would wait in vain. Acknowledged writes are on disk."""
+        with self._lock:
+            for node in self._nodes.values():
+                if node.process is not None:
+                    node.process.end(0.0)
+            if self._links is not None:
+                self._links.close()
+                self._links = None
+            super().stop(0.0)
+
+    def take_ended(self) -> tuple[EndedNode, ...]:
+        """Return the newly exited nodes. The relay's exit is reported for every node, because it cuts all links."""
+        relay = self._links.relay if self._links is not None else None
+        if relay is None or relay.poll() is None or self._relay_end_reported:
+            return super().take_ended()
+        self._relay_end_reported = True
+        why = f"is cut off because the demo cluster's relay has ended ({relay.exit_text()}); start the program again"
+        return tuple(EndedNode(url, "relay ended", f"{url} {why}") for url in self.urls)
+
+    # -- faults of Raft links (NodeControl)
+
+    def isolate(self, node: str) -> None:
+        """Hold back all bytes between the node and its peers; the node still serves clients."""
+        with self._lock:
+            self._links_for_fault(node).cut(self._find(node).name, (other.name for other in self._nodes.values()))
+            self._find(node).isolated = True
+
+    def partition(self, node: str, peer: str) -> None:
+        """Hold back all bytes between the two nodes."""
+        with self._lock:
+            self._links_for_fault(node).cut(self._find(node).name, [self._find(peer).name])
+            self._find(node).impaired = True
+
+    def slow(self, node: str, seconds: float) -> None:
+        """Delay all bytes from the node to the others."""
+        with self._lock:
+            self._links_for_fault(node).slow(self._find(node).name, seconds)
+            self._find(node).impaired = True
+
+    def heal(self, node: str) -> None:
+        """End the node's link faults, and deliver the bytes that were held back."""
+        with self._lock:
+            found = self._find(node)
+            assert self._links is not None
+            self._links.heal(found.name)
+            found.isolated = found.impaired = False
+
+    def mute(self, node: str, share: float = 1.0) -> None:
+        """Raise FaultRefusedError: the relay can't drop single messages."""
+        raise FaultRefusedError("mute, deafen and lose drop single messages, which a relay of byte streams can't do")
+
+    deafen = lose = mute
+
+    def _links_for_fault(self, node: str) -> EtcdLinks:
+        if len(self._ports) == 1:
+            raise FaultRefusedError(f"{node} is the only node: there is nothing to isolate it from.")
+        self._running_process(node)
+        assert self._links is not None
+        return self._links

@@ -1,0 +1,83 @@
+"""Connects the demo's etcd members, directly or through the relay, and holds the faults of their links.
+
+Peer URLs are relative paths of Unix sockets, ``unix://node-2:0``, and each member runs in its own folder. There, the
+other members' names are symbolic links to their sockets or to the relay's. So stored data depends neither on free ports
+nor on whether there is a relay.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import shutil
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+
+from confman_tui.core.child_process.pipes import receive
+from confman_tui.core.child_process.start import ChildProcess, start
+from confman_tui.demo.processes.relay import Network, socket_name
+from confman_tui.faults.control import FaultRefusedError
+
+_RELAY_FOLDER = "relay"
+_RELAY_TIMEOUT_S = 20.0
+
+
+class EtcdLinks:
+    """The links of one started cluster. A fault belongs to one member, and ends when that member is healed."""
+
+    def __init__(self, folder: Path, members: Sequence[str], rtt_s: float) -> None:
+        self._folder = folder
+        self._members = members
+        self._one_way_s = rtt_s / 2
+        self._slowed: dict[str, float] = {}
+        self._cut: set[tuple[str, str]] = set()
+        self.relay: ChildProcess | None = None
+
+    def start_relay(self) -> None:
+        """Start the relay and wait until it listens; raises OSError or FaultRefusedError."""
+        sockets = self._folder / _RELAY_FOLDER
+        shutil.rmtree(sockets, ignore_errors=True)
+        sockets.mkdir(mode=0o700)
+        self.relay = start("confman_tui.demo.processes.relay", str(sockets), own_session=True)
+        self._update_relay()
+
+    def connect(self, member: str) -> None:
+        """Create the symbolic links to the peers' sockets in a member's folder. Raises OSError."""
+        for peer in self._members:
+            link = self._folder / member / f"{peer}:0"
+            link.unlink(missing_ok=True)
+            if peer != member:
+                relayed = f"../{_RELAY_FOLDER}/{socket_name(member, peer)}"
+                link.symlink_to(relayed if self.relay is not None else f"../{peer}/{peer}:0")
+
+    def cut(self, member: str, peers: Iterable[str]) -> None:
+        self._cut.update((member, peer) for peer in peers)
+        self._update_relay()
+
+    def slow(self, member: str, seconds: float) -> None:
+        self._slowed[member] = seconds
+        self._update_relay()
+
+    def heal(self, member: str) -> None:
+        self._slowed.pop(member, None)
+        self._cut = {pair for pair in self._cut if pair[0] != member}
+        if self.relay is not None:
+            self._update_relay()
+
+    def close(self) -> None:
+        """End the relay, and remove all sockets."""
+        if self.relay is not None:
+            self.relay.end(0.0)
+        shutil.rmtree(self._folder / _RELAY_FOLDER, ignore_errors=True)
+        for link in self._folder.glob("node-*/node-*:0"):
+            with contextlib.suppress(OSError):
+                link.unlink()
+
+    def _update_relay(self) -> None:
+        if self.relay is None or self.relay.stdout is None:
+            raise FaultRefusedError("this demo cluster was started without the relay that link faults on etcd need")
+        delays = {member: self._one_way_s + self._slowed.get(member, 0.0) for member in self._members}
+        try:
+            self.relay.send(Network(delays, frozenset(self._cut)))
+            receive(self.relay.stdout.fileno(), bool, _RELAY_TIMEOUT_S)
+        except (OSError, EOFError):
+            raise FaultRefusedError(f"the demo cluster's relay has failed: {self.relay.exit_text()}") from None

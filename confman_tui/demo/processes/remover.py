@@ -1,0 +1,49 @@
+"""A small process that outlives a killed program and removes its demo cluster's temporary folder.
+
+Its standard input closes when the program ends. It first kills the nodes that still use the folder, which only Linux
+does by itself.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+import sys
+import time
+from contextlib import suppress
+from pathlib import Path
+
+from confman_tui.core.child_process.inside import STDIN
+
+MAX_ATTEMPTS, RETRY_INTERVAL_S = 200, 0.05
+"""Removal is retried while a node is still exiting."""
+
+
+def main() -> None:
+    """Wait for the program to end, then remove the folder. Arguments: the program's pid and the folder."""
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGTSTP):
+        signal.signal(number, signal.SIG_IGN)
+    while os.read(STDIN, 1):
+        pass
+    folder = Path(sys.argv[2])
+    if not folder.exists():
+        return
+    # slow to import, and hardly ever needed
+    import psutil
+
+    from confman_tui.demo.processes.data_folder import remove_unused
+
+    for _ in range(MAX_ATTEMPTS):
+        for process in psutil.process_iter(["cmdline"]):
+            if any(f"={folder}{os.sep}" in word for word in process.info["cmdline"] or ()):
+                with suppress(psutil.Error):
+                    process.kill()
+        with suppress(OSError):  # still in use
+            remove_unused(folder)
+        if not folder.exists():
+            return
+        time.sleep(RETRY_INTERVAL_S)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,96 @@
+"""The demo cluster whose nodes serve Confman's API. Server and Raft are imported only by the nodes' processes."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Literal
+
+from confman_tui.core.child_process.start import ChildProcess, start
+from confman_tui.demo.node_contract import Heal, Impair, Isolate, NodeCommand, NodeOptions, Partition
+from confman_tui.demo.processes.cluster import NodeProcess, ProcessCluster
+from confman_tui.demo.processes.data_folder import DataFolder
+from confman_tui.faults.control import FaultRefusedError
+
+COMPACT_AFTER = 10_000
+
+
+class DemoCluster(ProcessCluster):
+    """A `DemoControl` whose nodes serve Confman's API on loopback. Raises UsageError for a wrong argument.
+
+    There are 1 to 9 ``nodes``, each with an HTTP port: "auto" picks free ``ports``, None picks 6100, 6200 and so on. An
+    existing ``data_dir`` is reused; None uses a temporary folder that `stop` removes. `NodeOptions` describes the other
+    arguments.
+    """
+
+    def __init__(
+        self,
+        nodes: int = 3,
+        ports: Sequence[int] | Literal["auto"] | None = None,
+        election_timeout_ms: tuple[int, int] = (1000, 3000),
+        data_dir: Path | None = None,
+        *,
+        compact_after: int = COMPACT_AFTER,
+        fsync: bool = False,
+        heartbeat_ms: int | None = None,
+        rtt_ms: int = 0,
+    ) -> None:
+        super().__init__(nodes, ports, election_timeout_ms, data_dir)
+        self._compact_after = compact_after
+        self.fsync = fsync
+        self._heartbeat_ms = heartbeat_ms
+        self._rtt_ms = rtt_ms
+
+    def _launch(self, node: NodeProcess, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
+        urls = {each.name: each.url for each in self._nodes.values()}
+        options = NodeOptions(node.name, urls, self._election_timeout_ms, self._compact_after, first, self.fsync)
+        options = replace(options, heartbeat_ms=self._heartbeat_ms, rtt_ms=self._rtt_ms)
+        arguments = (node.name, str(node.folder))
+        process = start("confman_tui.demo.node", *arguments, output=log, own_session=True, inherit=folder.inherited_fds)
+        with contextlib.suppress(OSError):  # it has already ended, which `wait_ready` will notice
+            process.send(options)
+        return process
+
+    # -- faults of Raft links (NodeControl)
+
+    def isolate(self, node: str) -> None:
+        self._command(node, Isolate())
+
+    def partition(self, node: str, peer: str) -> None:
+        with self._lock:
+            self._command(node, Partition(self._find(peer).name))
+
+    def mute(self, node: str) -> None:
+        """Drop all Raft messages from the node, which still receives messages."""
+        self._command(node, Impair(mute=True))
+
+    def deafen(self, node: str) -> None:
+        """Drop all Raft messages to the node, which still sends messages."""
+        self._command(node, Impair(deaf=True))
+
+    def slow(self, node: str, seconds: float) -> None:
+        self._command(node, Impair(delay_s=seconds))
+
+    def lose(self, node: str, share: float) -> None:
+        self._command(node, Impair(loss=share))
+
+    def heal(self, node: str) -> None:
+        self._command(node, Heal())
+
+    def _command(self, node: str, command: NodeCommand) -> None:
+        if len(self._ports) == 1 and not isinstance(command, Heal):
+            raise FaultRefusedError(f"{node} is the only node: there is nothing to isolate it from.")
+        with self._lock:
+            process, found = self._running_process(node), self._find(node)
+            if found.paused:
+                raise FaultRefusedError(f"{node} is paused and can't take commands; resume it first.")
+            try:
+                process.send(command)
+            except BrokenPipeError:
+                raise FaultRefusedError(f"{node} has just ended; restart it first.") from None
+            if isinstance(command, Impair | Partition):
+                found.impaired = True
+            else:
+                found.isolated, found.impaired = isinstance(command, Isolate), False

@@ -1,0 +1,57 @@
+"""Measures how long followers take to respond to the leader's heartbeats.
+
+Messages and responses carry their round's number, because they can be lost or late.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Final
+
+from pysyncobj.node import Node
+
+from confman_tui.demo.raft.log_matching import Message
+from confman_tui.demo.raft.metrics import RaftMetrics
+from confman_tui.demo.raft.pysyncobj_hacks import clock
+from confman_tui.systems import confman_metrics as names
+
+MAX_PENDING_ROUNDS: Final = 200
+ROUND_FIELD: Final = "heartbeat_round"
+
+
+@dataclass(slots=True)
+class _Round:
+    began: float
+    sent_at: dict[str, float] = field(default_factory=dict)
+    responses: int = 0
+
+
+class HeartbeatRounds:
+    """Times heartbeat rounds: from the leader's messages to all nodes until a majority has responded."""
+
+    def __init__(self, metrics: RaftMetrics, nodes: int) -> None:
+        self._metrics = metrics
+        self._responses_for_quorum = nodes // 2
+        self._number = 0
+        self._rounds: dict[int, _Round] = {}
+
+    def stamp_outgoing(self, node: Node, message: Message) -> Message:
+        """Record when the leader sends a message, and return the message with its round's number."""
+        present = self._rounds.get(self._number)
+        if present is None or node.id in present.sent_at:
+            self._number += 1
+            present = self._rounds[self._number] = _Round(clock())
+            if len(self._rounds) > MAX_PENDING_ROUNDS:
+                del self._rounds[next(iter(self._rounds))]
+        present.sent_at[node.id] = clock()
+        return {**message, ROUND_FIELD: self._number}
+
+    def record_response(self, node: Node, message: Message) -> None:
+        answered = self._rounds.get(message.get(ROUND_FIELD, 0))
+        if answered is None or node.id not in answered.sent_at:
+            return
+        now = clock()
+        self._metrics.record_response_time(names.APPEND, node.id, now - answered.sent_at[node.id])
+        answered.responses += 1
+        if answered.responses == self._responses_for_quorum:
+            self._metrics.record_heartbeat_round(now - answered.began)

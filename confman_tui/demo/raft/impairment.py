@@ -1,0 +1,97 @@
+"""Impairs a node's Raft links without cutting them: messages are late or lost, in one direction or both.
+
+The links are streams, like TCP, which lose nothing by themselves. Here whole messages are dropped, which Raft
+tolerates. To silence one direction, all its messages are dropped.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import random
+from collections import deque
+from collections.abc import Callable
+
+from confman_tui.demo.node_contract import Impair
+from confman_tui.demo.raft.log_matching import Message
+
+MAX_DELAYED_MESSAGES = 10_000
+"""Beyond this, messages with log entries are dropped; the follower requests the entries again."""
+
+Send = Callable[[Message], None]
+
+
+class Impairment:
+    """The message delay and loss on one node's links, initially none. Used on the links' event loop."""
+
+    def __init__(self, one_way_s: float = 0.0) -> None:
+        """``one_way_s`` is the base delay of all messages, which `heal` does not remove."""
+        self._one_way_s = one_way_s
+        self._mute = False
+        self._deaf = False
+        self._delay_s = 0.0
+        self._loss = 0.0
+        self._delayed: deque[tuple[float, Send, Message]] = deque()
+        """Due time, send function and message, in order."""
+        self._timer: asyncio.TimerHandle | None = None
+
+    def add(self, command: Impair) -> None:
+        """Apply the impairments that the command sets; the others stay."""
+        self._mute = self._mute or command.mute
+        self._deaf = self._deaf or command.deaf
+        self._delay_s = command.delay_s or self._delay_s
+        self._loss = command.loss or self._loss
+
+    def heal(self) -> None:
+        """End all impairments, and send the delayed messages in order, as soon as the base delay allows."""
+        self._mute = self._deaf = False
+        self._delayed = deque((due - self._delay_s, send, message) for due, send, message in self._delayed)
+        self._delay_s = self._loss = 0.0
+        if self._delayed:
+            self._send_due()
+
+    def close(self) -> None:
+        self._delayed.clear()
+        self._flush(float("inf"))
+
+    @property
+    def full(self) -> bool:
+        """Whether entries should be dropped because too many messages are delayed."""
+        return len(self._delayed) >= MAX_DELAYED_MESSAGES
+
+    def send(self, send: Send, message: Message) -> None:
+        """Send a message after the delay, or drop it."""
+        if self._mute:
+            return
+        if not (self._one_way_s or self._delay_s or self._delayed):
+            send(message)
+            return
+        loop = asyncio.get_running_loop()
+        # never before an earlier message: links keep the order
+        due = max(loop.time() + self._one_way_s + self._delay_s, self._delayed[-1][0] if self._delayed else 0.0)
+        self._delayed.append((due, send, message))
+        if self._timer is None:
+            self._timer = loop.call_at(due, self._send_due)
+
+    def _send_due(self) -> None:
+        loop = asyncio.get_running_loop()
+        self._flush(loop.time() + 0.0005)  # timers have a resolution of milliseconds
+        if self._delayed:
+            self._timer = loop.call_at(self._delayed[0][0], self._send_due)
+
+    def _flush(self, until: float) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
+        while self._delayed and self._delayed[0][0] <= until:
+            _, send, message = self._delayed.popleft()
+            send(message)
+
+    def loses_incoming(self, message: Message) -> bool:
+        """Decide whether to drop a message from another node.
+
+        Random loss spares snapshot parts: PySyncObj joins them without checking for gaps, so a loss would corrupt the
+        data, which no network does to a stream.
+        """
+        if self._deaf:
+            return True
+        return self._loss > 0 and "serialized" not in message and random.random() < self._loss

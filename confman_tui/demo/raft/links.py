@@ -1,0 +1,278 @@
+"""The Raft links between the nodes: PySyncObj's `Transport` on Unix sockets, in the server's own event loop.
+
+Unix sockets in the nodes' folders, rather than TCP: they need no second set of ports, nodes find each other whatever
+their HTTP ports are, and the folder's permissions keep other users out. Each node opens one connection to each other
+node for its own messages, so each direction keeps its order. Nothing polls: a message is handled when it arrives.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import pickle
+import struct
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, cast
+
+from pysyncobj.node import Node
+from pysyncobj.transport import Transport
+
+from confman_tui.demo.raft.impairment import Impairment
+from confman_tui.demo.raft.log_matching import Message, plain_loads
+
+log = logging.getLogger(__name__)
+
+SOCKET_NAME = "raft.sock"
+RECONNECT_INTERVAL_S = 0.1
+MAX_QUEUED_BYTES = 4 * 1024 * 1024
+"""Beyond this, log entries for a node that doesn't read are dropped; the node requests them later."""
+_FRAME = struct.Struct("<Q")
+
+
+class _FramedConnection(asyncio.Protocol):
+    """A connection that carries length-prefixed, pickled messages."""
+
+    def __init__(
+        self, on_message: Callable[[_FramedConnection, Any], None], on_lost: Callable[[_FramedConnection], None]
+    ) -> None:
+        self._on_message = on_message
+        self._on_lost = on_lost
+        self._buffer = bytearray()
+        self.transport: asyncio.Transport | None = None
+        self.peer: Node | None = None
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self.transport = cast(asyncio.Transport, transport)  # uvloop's transport is one in all but name
+
+    def data_received(self, data: bytes) -> None:
+        buffer = self._buffer
+        buffer += data
+        at = 0
+        while len(buffer) - at >= _FRAME.size:
+            (size,) = _FRAME.unpack_from(buffer, at)
+            end = at + _FRAME.size + size
+            if end > len(buffer):
+                break
+            # a view, to avoid copying a message with large values
+            with memoryview(buffer) as view, view[at + _FRAME.size : end] as part:
+                message = plain_loads(part)
+            at = end
+            self._on_message(self, message)
+        if at:
+            del buffer[:at]
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self._on_lost(self)
+
+    def send(self, message: Any) -> None:
+        if self.transport is not None and not self.transport.is_closing():
+            data = pickle.dumps(message, protocol=5)
+            self.transport.write(_FRAME.pack(len(data)))
+            self.transport.write(data)
+
+    @property
+    def queued_bytes(self) -> int:
+        return self.transport.get_write_buffer_size() if self.transport is not None else 0
+
+    def abort(self) -> None:
+        if self.transport is not None:
+            self.transport.abort()
+
+
+class Links(Transport):  # type: ignore[misc]  # the library has no types
+    """Connects this node to the others.
+
+    Its working directory must be the node's own folder: paths are relative to it, because a socket's path may have only
+    about a hundred characters.
+
+    Each message from another node goes to `on_message`, which passes it on to PySyncObj with `deliver`.
+    """
+
+    def __init__(self, name: str, peers: tuple[str, ...], silent_after_s: float, rtt_s: float = 0.0) -> None:
+        super().__init__(None, None, [])
+        self.node = Node(name)
+        self.peers = {peer: Node(peer) for peer in peers}
+        self.on_message: Callable[[Node, Message], None] = lambda _node, _message: None
+        self.before_sending: Callable[[Node, Message], Message] = lambda _node, message: message
+        self.on_link_lost: Callable[[Node], None] = lambda _node: None
+        """Messages in transit may have been lost with the link."""
+        self._silent_after = silent_after_s
+        self._outgoing: dict[str, _FramedConnection] = {}
+        """Links that the peer has accepted."""
+        self._incoming: set[_FramedConnection] = set()
+        self._connected: set[str] = set()
+        self._last_message: dict[str, float] = {}
+        self._wake: dict[str, asyncio.Event] = {}
+        self._tasks: list[asyncio.Task[None]] = []
+        self._server: asyncio.AbstractServer | None = None
+        self._blocked_peers: set[str] = set()
+        self.impairment = Impairment(rtt_s / 2)
+        self._loop: asyncio.AbstractEventLoop | None = None
+
+    # -- lifecycle
+
+    async def open(self) -> None:
+        """Listen, and keep connecting to the peers until `destroy`."""
+        self._loop = asyncio.get_running_loop()
+        Path(SOCKET_NAME).unlink(missing_ok=True)  # noqa: ASYNC240  # once, before anything is served
+        self._server = await self._loop.create_unix_server(self._accept, SOCKET_NAME)
+        for name in self.peers:
+            self._wake[name] = asyncio.Event()
+            self._tasks.append(self._loop.create_task(self._keep_connected(name)))
+
+    def destroy(self) -> None:
+        for task in self._tasks:
+            task.cancel()
+        self.impairment.close()
+        if self._server is not None:
+            self._server.close()
+        self._abort_all()
+
+    def _abort_all(self) -> None:
+        for link in (*self._outgoing.values(), *self._incoming):
+            link.abort()
+
+    # -- isolation
+
+    def isolate(self) -> None:
+        self._blocked_peers.update(self.peers)
+        self._abort_all()
+
+    def partition(self, peer: str) -> None:
+        self._blocked_peers.add(peer)
+        for link in (self._outgoing.get(peer), *(link for link in self._incoming if link.peer is self.peers[peer])):
+            if link is not None:
+                link.abort()
+
+    def heal(self) -> None:
+        self._blocked_peers.clear()
+        self.impairment.heal()
+        for event in self._wake.values():
+            event.set()
+
+    # -- outgoing
+
+    async def _keep_connected(self, name: str) -> None:
+        assert self._loop is not None
+        loop = self._loop
+        node, wake = self.peers[name], self._wake[name]
+        path = f"../{name}/{SOCKET_NAME}"
+        while True:
+            if name not in self._blocked_peers:
+                welcomed, lost = asyncio.Event(), asyncio.Event()
+                frames = _FramedConnection(lambda _link, _message, e=welcomed: e.set(), lambda _link, e=lost: e.set())  # type: ignore[misc]
+                try:
+                    await loop.create_unix_connection(lambda f=frames: f, path)  # type: ignore[misc]
+                except OSError:
+                    pass
+                else:
+                    frames.send(self.node.id)
+                    await self._serve_link(name, node, frames, welcomed, lost)
+            wake.clear()
+            try:
+                await asyncio.wait_for(wake.wait(), RECONNECT_INTERVAL_S)
+            except TimeoutError:
+                continue
+
+    async def _serve_link(
+        self, name: str, node: Node, frames: _FramedConnection, welcomed: asyncio.Event, lost: asyncio.Event
+    ) -> None:
+        assert self._loop is not None
+        waiting = [self._loop.create_task(welcomed.wait()), self._loop.create_task(lost.wait())]
+        try:
+            await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
+            if welcomed.is_set() and not lost.is_set() and name not in self._blocked_peers:
+                self._outgoing[name] = frames
+                self._last_message[name] = self._loop.time()
+                self._set_connected(name, True)
+                await lost.wait()
+        finally:
+            for task in waiting:
+                task.cancel()
+            frames.abort()
+            if self._outgoing.get(name) is frames:
+                del self._outgoing[name]
+                self.on_link_lost(node)
+                self._set_connected(name, False)
+
+    # -- incoming
+
+    def _accept(self) -> _FramedConnection:
+        link = _FramedConnection(self._received, self._incoming_lost)
+        self._incoming.add(link)
+        return link
+
+    def _incoming_lost(self, link: _FramedConnection) -> None:
+        self._incoming.discard(link)
+
+    def _received(self, link: _FramedConnection, message: Any) -> None:
+        if link.peer is None:
+            link.peer = self.peers.get(message) if isinstance(message, str) else None
+            if link.peer is None or link.peer.id in self._blocked_peers:
+                link.abort()
+                return
+            link.send("welcome")
+            self._wake[link.peer.id].set()  # the node is there: don't wait for the next attempt
+            return
+        name = link.peer.id
+        assert self._loop is not None
+        if name in self._blocked_peers or self.impairment.loses_incoming(message):
+            return
+        self._last_message[name] = self._loop.time()
+        if name in self._outgoing:
+            self._set_connected(name, True)
+        if message["type"] == "ping":
+            self.send(link.peer, {"type": "pong"})
+        elif message["type"] != "pong":
+            self.on_message(link.peer, message)
+
+    # -- connected peers
+
+    def _set_connected(self, name: str, connected: bool) -> None:
+        if connected == (name in self._connected):
+            return
+        if connected:
+            self._connected.add(name)
+            self._onNodeConnected(self.peers[name])
+        else:
+            self._connected.discard(name)
+            self._onNodeDisconnected(self.peers[name])
+
+    @property
+    def connected(self) -> frozenset[str]:
+        """The nodes that are connected and have sent something recently."""
+        return frozenset(self._connected)
+
+    def ping(self) -> None:
+        for node in self.peers.values():
+            self.send(node, {"type": "ping"})
+
+    def disconnect_silent_peers(self, *, restart_wait: bool) -> None:
+        """Count peers as disconnected after a long silence; a paused node's links stay up.
+
+        A node that sees no peer starts no elections, so terms don't rise while the others are paused. ``restart_wait``
+        is for when this process itself was not running.
+        """
+        assert self._loop is not None
+        now = self._loop.time()
+        for name in tuple(self._connected):
+            if restart_wait:
+                self._last_message[name] = now
+            elif now - self._last_message[name] > self._silent_after:
+                self._set_connected(name, False)
+
+    # -- sending
+
+    def send(self, node: Node, message: Message) -> bool:
+        """Send a message, or drop it without a link; Raft tolerates lost messages."""
+        link = self._outgoing.get(node.id)
+        if link is None:
+            return False
+        if (link.queued_bytes > MAX_QUEUED_BYTES or self.impairment.full) and "prevLogIdx" in message:
+            return False
+        self.impairment.send(link.send, self.before_sending(node, message))
+        return True
+
+    def deliver(self, node: Node, message: Message) -> None:
+        self._onMessageReceived(node, message)

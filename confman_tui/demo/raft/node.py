@@ -1,0 +1,382 @@
+"""One Raft node: runs PySyncObj in the HTTP server's event loop.
+
+With PySyncObj's own tick thread, a write waits for up to three ticks, so the node is either slow or always busy. Here a
+tick happens only when there is something to do (a message, a write, a deadline), so responses are quick and an idle
+node uses no CPU.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import os
+import random
+from collections.abc import Mapping
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from pysyncobj import SyncObj, SyncObjConf
+from pysyncobj.node import Node
+
+from confman_tui.demo.node_contract import EXIT_DISK, Impair
+from confman_tui.demo.raft import log_matching, pysyncobj_hacks, terms
+from confman_tui.demo.raft.heap_trimmer import HeapTrimmer
+from confman_tui.demo.raft.heartbeats import ROUND_FIELD, HeartbeatRounds
+from confman_tui.demo.raft.links import Links
+from confman_tui.demo.raft.log_matching import Message
+from confman_tui.demo.raft.metrics import RaftMetrics
+from confman_tui.demo.raft.model import LogGapError, RaftSettings, RaftStatus, WriteResult
+from confman_tui.demo.raft.pending_writes import CommitCallback, PendingWrites
+from confman_tui.demo.raft.prevote import PreVote
+from confman_tui.demo.raft.pysyncobj_hacks import SyncObjInternals, clock
+from confman_tui.demo.raft.read_barrier import ReadBarrier
+from confman_tui.demo.raft.replication import Replicator
+from confman_tui.demo.storage.journal import JOURNAL
+from confman_tui.demo.storage.startup import SNAPSHOT, open_storage
+from confman_tui.demo.storage.store import Store
+from confman_tui.systems import confman_metrics as names
+
+log = logging.getLogger(__name__)
+
+DEFAULT_HEARTBEAT_S = 0.1
+BATCH_BYTES = 4 * 1024 * 1024
+"""Approximate size of one message to a follower: both nodes hold it in memory. It grows with the largest entry and must
+exceed it, because PySyncObj would send a larger entry in parts, and marks the last part wrongly."""
+COMPACT_AT_JOURNAL_BYTES = 64 * 1024 * 1024
+"""The journal is held in memory, so it is compacted at this size, if also half the size of the values."""
+STALL_S = 0.5
+"""A node that didn't run for this long was paused or had no CPU, so its timers say nothing about the others."""
+
+
+class RaftNode:
+    """Replicates the store's writes, and makes reads wait for fresh data.
+
+    Not thread-safe: it runs in the event loop that opens it. The working directory must be the node's folder. Raises
+    DamagedError if the stored data is damaged, and OSError if it can't be read or written.
+    """
+
+    def __init__(self, settings: RaftSettings, store: Store) -> None:
+        low, high = settings.election_timeout_s
+        self._settings = settings
+        self._store = store
+        self._links = Links(settings.name, settings.peers, silent_after_s=high, rtt_s=settings.rtt_ms / 1000)
+        self._links.on_message = self._on_message
+        self._links.before_sending = self._prepare_outgoing
+        self._heartbeat = settings.heartbeat_ms / 1000 if settings.heartbeat_ms else min(DEFAULT_HEARTBEAT_S, low / 5)
+        self._ping_every = min(0.5, low / 2)
+        self._metrics = metrics = RaftMetrics()
+        self._rounds = HeartbeatRounds(metrics, 1 + len(settings.peers))
+        self._round_to_echo = 0
+        """The heartbeat round of the message that is being handled."""
+        self._writes = PendingWrites()
+        self._heap = HeapTrimmer()
+        self._reads = ReadBarrier(settings.name, self, self._links)
+        self._timer: asyncio.TimerHandle | None = None
+        self._tick_soon = False
+        self._last_tick = clock()
+        self._next_ping = 0.0
+        self._first_election = settings.first_election
+        self._closed = False
+        self._loop: asyncio.AbstractEventLoop | None = None
+
+        self._journal, self._snapshots = journal, snapshots = open_storage(Path(), store, fsync=settings.fsync)
+        self._links.on_link_lost = snapshots.cancelTransmisstion
+        journal.on_synced, journal.on_compacted = metrics.record_fsync, metrics.record_compaction
+        pysyncobj_hacks.install_storage(journal, snapshots)
+        self._core = SyncObj(
+            self._links.node,
+            list(self._links.peers.values()),
+            SyncObjConf(
+                autoTick=False,
+                appendEntriesPeriod=self._heartbeat,
+                raftMinTimeout=low,
+                raftMaxTimeout=high,
+                connectionTimeout=high,
+                leaderFallbackTimeout=high,
+                commandsWaitLeader=False,
+                appendEntriesBatchSizeBytes=max(BATCH_BYTES, journal.largest_command_bytes + 1),
+                logCompactionMinEntries=settings.compact_after,
+                logCompactionMinTime=3600,
+                journalFile=JOURNAL,
+                fullDumpFile=SNAPSHOT,
+                onStateChanged=lambda _old, new: metrics.record_transition(pysyncobj_hacks.TRANSITIONS[new]),
+            ),
+            consumers=[store],
+            transport=self._links,
+        )
+        self._internals = SyncObjInternals(self._core)
+        journal.on_largest_command = self._fit_batch_size
+        self._replicator = Replicator(self._core, self._internals, self._links)
+        self._pre_vote = PreVote(self._internals, self._links, settings.election_timeout_s, settings.rtt_ms / 1000)
+        self._pre_vote.on_response_time = partial(metrics.record_response_time, names.PRE_VOTE)
+
+    async def open(self) -> None:
+        """Load the stored data, listen to the other nodes and start ticking. Raises OSError."""
+        self._loop = asyncio.get_running_loop()
+        await self._links.open()
+        self._tick()
+
+    def close(self) -> None:
+        self._closed = True
+        if self._timer is not None:
+            self._timer.cancel()
+        self._core.destroy()
+
+    def isolate(self) -> None:
+        self._links.isolate()
+
+    def partition(self, peer: str) -> None:
+        self._links.partition(peer)
+
+    def impair(self, worse: Impair) -> None:
+        self._links.impairment.add(worse)
+
+    def heal(self) -> None:
+        self._links.heal()
+
+    # -- state
+
+    @property
+    def status(self) -> RaftStatus:
+        term: int = self._core.raftCurrentTerm
+        if self._internals.is_leader:
+            return RaftStatus(term, self._settings.name, self._serving)
+        leader = self._internals.leader
+        if (
+            leader is None
+            or self._pre_vote.in_progress
+            or self._internals.election_deadline < clock()
+            or self.has_log_gap
+        ):
+            return RaftStatus(term, None, False)
+        return RaftStatus(term, leader.id, False)
+
+    def prometheus_text(self, addresses: Mapping[str, str]) -> str:
+        return self._metrics.prometheus_text(self._settings.name, addresses, self.applied_index)
+
+    @property
+    def _serving(self) -> bool:
+        first = self._internals.first_index_of_term
+        return self.leads and first is not None and self.applied_index >= first
+
+    @property
+    def has_log_gap(self) -> bool:
+        """Whether the node lacks entries that only a snapshot can supply, because the last snapshot was damaged."""
+        return bool(self._snapshots.rejection_reason)
+
+    @property
+    def leads(self) -> bool:
+        """Whether this node is the leader of its term, even if it does not serve yet."""
+        return self._internals.is_leader
+
+    @property
+    def has_leader_lease(self) -> bool:
+        """Whether this node serves writes and heard from a majority within the shortest election timeout."""
+        if not self._serving:
+            return False
+        since = clock() - self._settings.election_timeout_s[0]
+        fresh = sum(1 for at in self._internals.last_response.values() if at > since)
+        return 1 + fresh > (1 + len(self._links.peers)) / 2
+
+    @property
+    def leader(self) -> str | None:
+        return self.status.leader
+
+    @property
+    def applied_index(self) -> int:
+        index: int = self._core.raftLastApplied
+        return index
+
+    def send_commit_index(self) -> int:
+        """Send the followers the commit index ahead of any later message, and return the index. Leader only."""
+        return self._replicator.send_commit_index()
+
+    async def read_barrier(self) -> None:
+        """Wait until every write that any node has acknowledged can be read here. Raises LogGapError."""
+        if self.has_log_gap:
+            raise LogGapError
+        await self._reads.wait()
+
+    # -- writes
+
+    async def write(self, command: str, *args: Any) -> WriteResult:
+        """Replicate a command of the store, and wait at most `RPC_TIMEOUT_S` until it is committed.
+
+        To be called only while `status.serving`.
+        """
+
+        def replicate(done: CommitCallback) -> None:
+            self._store.apply(command, *args, callback=done)
+            self.wake()
+
+        return await self._writes.result_of(replicate)
+
+    # -- messages
+
+    def _on_message(self, node: Node, message: Message) -> None:
+        try:
+            self._handle(node, message)
+        except OSError:
+            self._exit_on_disk_error()
+        except Exception:
+            log.exception("a message of type %s from %s failed", message.get("type"), node.id)
+        self.wake()
+
+    def _handle(self, node: Node, message: Message) -> None:
+        current = message["type"] == "append_entries" and message["term"] >= self._core.raftCurrentTerm
+        if current:
+            self._pre_vote.on_leader_message(clock())
+        match message["type"]:
+            case "append_entries" if not current:
+                self._links.send(node, terms.newer_term_response(self._core.raftCurrentTerm))
+            case "newer_term" if message["term"] > self._core.raftCurrentTerm:
+                self._links.deliver(node, terms.step_down_message(message["term"]))
+            case "read_index":
+                self._reads.on_read_index_request(node, message)
+            case "read_index_answer":
+                self._reads.on_read_index_response(message)
+            case "pre_vote":
+                self._pre_vote.on_request(node, message, clock(), leads=self.leads)
+            case "pre_vote_granted":
+                self._pre_vote.on_granted(node, message)
+            case "append_entries" if "prevLogIdx" in message:
+                self._on_entries(node, message)
+            case "append_entries" if "serialized" in message:
+                self._on_snapshot(node, message)
+            case "snapshot_refused":
+                # Only the file on this node's disk was damaged, not the store.
+                self._core.forceLogCompaction()
+            case "next_node_idx":
+                self._on_next_index(node, message)
+            case _:
+                self._links.deliver(node, message)
+
+    def _on_entries(self, node: Node, message: Message) -> None:
+        self._round_to_echo = message.get(ROUND_FIELD, 0)
+        deliver, reply = log_matching.without_known_entries(self._internals.log, message)
+        if deliver is not None:
+            self._links.deliver(node, deliver)
+        if reply is not None:
+            self._links.send(node, reply)
+
+    def _on_snapshot(self, node: Node, message: Message) -> None:
+        self._links.deliver(node, message)
+        part = message["serialized"]
+        if self.has_log_gap and part is not None and part[2]:
+            self._links.send(node, {"type": "snapshot_refused"})
+
+    def _prepare_outgoing(self, node: Node, message: Message) -> Message:
+        if message["type"] == "append_entries" and "prevLogIdx" in message:
+            return self._rounds.stamp_outgoing(node, message)
+        if message["type"] == "next_node_idx":
+            # The leader relies on this response.
+            self._journal.sync()
+            answering, self._round_to_echo = self._round_to_echo, 0
+            return {**message, "term": self._core.raftCurrentTerm, ROUND_FIELD: answering}
+        return message
+
+    def _on_next_index(self, node: Node, message: Message) -> None:
+        # A response to entries of an earlier term must not count; PySyncObj's own responses carry no term.
+        if message["term"] != self._core.raftCurrentTerm or not self._internals.is_leader:
+            return
+        self._rounds.record_response(node, message)
+        sent = self._internals.next_index.get(node, 0)
+        self._links.deliver(node, message)
+        if not message["reset"]:
+            # Further entries may already be in transit: don't send them twice.
+            self._internals.next_index[node] = max(sent, self._internals.next_index[node])
+
+    # -- ticks
+
+    def wake(self) -> None:
+        if not self._tick_soon and not self._closed:
+            assert self._loop is not None
+            self._tick_soon = True
+            self._loop.call_soon(self._tick)
+
+    def _tick(self) -> None:
+        if self._closed:
+            return
+        assert self._loop is not None
+        if self._timer is not None:
+            self._timer.cancel()
+        try:
+            self._run_tick()
+        except OSError:
+            self._exit_on_disk_error()
+        except Exception:
+            log.exception("a tick failed")
+        self._tick_soon = False
+        self._timer = self._loop.call_later(self._seconds_to_next_tick(), self._tick)
+
+    def _run_tick(self) -> None:
+        now = clock()
+        stalled = now - self._last_tick > STALL_S
+        self._last_tick = now
+        if stalled and not self.leads and not self._pre_vote.in_progress:
+            # There are unread messages: first take what the leader has sent in the meantime.
+            self._internals.election_deadline = max(
+                self._internals.election_deadline, now + self._internals.election_timeout()
+            )
+        if now >= self._next_ping or stalled:
+            self._next_ping = now + self._ping_every
+            self._links.disconnect_silent_peers(restart_wait=stalled)
+            self._links.ping()
+        if self._first_election:
+            self._start_first_election(now)
+        if not self.leads:
+            self._pre_vote.before_tick(now)
+        self._core.conf.logCompactionMinEntries = self._entries_before_compaction()
+        self._heap.tick(self._internals.log.size + self._store.characters, now)
+        sent_at = self._internals.next_heartbeat
+        # A leader counts itself for every entry in its log, so they must be stored first. Those of the last tick are
+        # already in transit to the others.
+        self._journal.sync()
+        self._internals.tick(may_start_election=self._internals.election_deadline <= now)
+        if self._internals.is_leader:
+            if self._internals.next_heartbeat != sent_at:
+                self._replicator.note_sent()
+            self._replicator.tick(now)
+        else:
+            self._writes.abandon_all()
+        self._reads.after_tick()
+        if self._journal.unsynced:
+            self.wake()
+
+    def _entries_before_compaction(self) -> int:
+        """Return a threshold in proportion to a snapshot's cost, so that the cost per write stays constant."""
+        if self._internals.log.size > max(COMPACT_AT_JOURNAL_BYTES, self._store.characters // 2):
+            return 0
+        return max(self._settings.compact_after, len(self._store))
+
+    def _fit_batch_size(self, largest: int) -> None:
+        self._core.conf.appendEntriesBatchSizeBytes = max(BATCH_BYTES, largest + 1)
+
+    def _start_first_election(self, now: float) -> None:
+        if self._core.raftCurrentTerm or self._internals.leader is not None:
+            self._first_election = False
+        elif len(self._links.connected) == len(self._links.peers):
+            self._first_election = False
+            if self._internals.is_leader:
+                return
+            self._internals.election_deadline = now + random.uniform(
+                0.0, min(0.3, self._settings.election_timeout_s[0] / 2)
+            )
+
+    def _seconds_to_next_tick(self) -> float:
+        now = clock()
+        due = [min(self._heartbeat, DEFAULT_HEARTBEAT_S), self._next_ping - now]
+        if self._internals.is_leader:
+            due.append(self._internals.next_heartbeat - now)
+            if self._replicator.commit_notice_at is not None:
+                due.append(self._replicator.commit_notice_at - now)
+        else:
+            due.append(self._pre_vote.next_tick() - now)
+        seconds: float = max(min(due), 0.001)
+        return seconds
+
+    def _exit_on_disk_error(self) -> None:
+        log.exception("the journal can't be written: this node ends, because it can't keep what it promises")
+        logging.shutdown()
+        os._exit(EXIT_DISK)

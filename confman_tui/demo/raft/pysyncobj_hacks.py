@@ -1,0 +1,152 @@
+"""All uses of PySyncObj's private names, checked when a node starts. Written for 0.3.17.
+
+PySyncObj shows neither when its election timer ends nor whether a leader's first entry is committed, and creates its
+journal and its snapshots itself. Each entry becomes unnecessary once PySyncObj has a public name for it.
+
+Methods of its `Transport` and `Journal` that are meant for subclasses are used there (`links`, `journal`), private
+names or not.
+"""
+
+from __future__ import annotations
+
+import _socket
+import socket
+from typing import Any, Final
+
+import pysyncobj.syncobj
+from pysyncobj import SyncObj
+from pysyncobj.monotonic import monotonic
+from pysyncobj.node import Node
+from pysyncobj.version import VERSION
+
+from confman_tui.demo.storage import log_entries
+from confman_tui.demo.storage.journal import NodeJournal
+from confman_tui.demo.storage.snapshot import Snapshots
+from confman_tui.systems import confman_metrics as names
+
+# PySyncObj replaces this function with one that only works on Windows. Unnecessary once it does so only there.
+socket.inet_ntop = _socket.inet_ntop
+
+CHECKED_VERSION = "0.3.17"
+"""The version these names and the rules in `log_matching` were read from."""
+
+TRANSITIONS: Final = {0: names.TO_FOLLOWER, 1: names.TO_CANDIDATE, 2: names.TO_LEADER}
+"""The transition metric for each of PySyncObj's state numbers."""
+
+clock = monotonic
+"""The clock of PySyncObj's deadlines, in seconds."""
+
+
+def install_storage(journal: NodeJournal, snapshots: Snapshots) -> None:
+    """Make the next `SyncObj` of this process use this journal and these snapshots instead of its own, and
+    `log_entries` instead of pickles.
+
+    Unnecessary once `SyncObj` takes them as arguments.
+    """
+    for name in ("createJournal", "Serializer", "pickle", "_COMMAND_TYPE"):
+        if not hasattr(pysyncobj.syncobj, name):
+            raise RuntimeError(_missing_name_text(name))
+    kinds = pysyncobj.syncobj._COMMAND_TYPE
+    if (kinds.REGULAR, kinds.NO_OP) != (log_entries.REGULAR, log_entries.NO_OP):
+        raise RuntimeError(_missing_name_text("command type of these numbers"))
+    pysyncobj.syncobj.pickle = log_entries
+    pysyncobj.syncobj.createJournal = lambda _file: journal
+    pysyncobj.syncobj.Serializer = lambda *_settings: snapshots
+
+
+def _missing_name_text(name: str) -> str:
+    return f"PySyncObj {VERSION} has no {name}; the demo cluster was written against {CHECKED_VERSION}"
+
+
+class SyncObjInternals:
+    """Reads and sets the private state of a `SyncObj`."""
+
+    _NAMES = (
+        "raftLog",
+        "raftElectionDeadline",
+        "raftNextIndex",
+        "raftMatchIndex",
+        "lastResponseTime",
+        "noopIDx",
+        "newAppendEntriesTime",
+        "sendAppendEntries",
+        "generateRaftTimeout",
+    )
+
+    def __init__(self, core: SyncObj) -> None:
+        for name in (*(f"_SyncObj__{name}" for name in self._NAMES), "_isLeader", "_getLeader"):
+            if not hasattr(core, name):
+                raise RuntimeError(_missing_name_text(name.removeprefix("_SyncObj__")))
+        self._core: Any = core
+
+    @property
+    def is_leader(self) -> bool:
+        leads: bool = self._core._isLeader()
+        return leads
+
+    @property
+    def leader(self) -> Node | None:
+        node: Node | None = self._core._getLeader()
+        return node
+
+    @property
+    def log(self) -> NodeJournal:
+        journal: NodeJournal = self._core._SyncObj__raftLog
+        return journal
+
+    @property
+    def election_deadline(self) -> float:
+        """When this node gives up its leader and starts an election, on `clock`."""
+        deadline: float = self._core._SyncObj__raftElectionDeadline
+        return deadline
+
+    @election_deadline.setter
+    def election_deadline(self, deadline: float) -> None:
+        self._core._SyncObj__raftElectionDeadline = deadline
+
+    @property
+    def next_index(self) -> dict[Node, int]:
+        """Leader: the next entry to send to each node."""
+        index: dict[Node, int] = self._core._SyncObj__raftNextIndex
+        return index
+
+    @property
+    def last_response(self) -> dict[Node, float]:
+        """Leader: when each node last responded, on `clock`."""
+        times: dict[Node, float] = self._core._SyncObj__lastResponseTime
+        return times
+
+    @property
+    def first_index_of_term(self) -> int | None:
+        """The index of a new leader's no-op entry; the leader serves once that entry is committed."""
+        index: int | None = self._core._SyncObj__noopIDx
+        return index
+
+    @property
+    def next_heartbeat(self) -> float:
+        """Leader: when the next heartbeat is due, on `clock`."""
+        at: float = self._core._SyncObj__newAppendEntriesTime
+        return at
+
+    def send_entries(self) -> None:
+        """Send each follower its missing entries and the commit index now."""
+        self._core._SyncObj__sendAppendEntries()
+
+    def tick(self, *, may_start_election: bool) -> None:
+        """Run one PySyncObj tick.
+
+        The flag is needed because the election deadline can pass between the caller's check and PySyncObj's.
+        """
+        deadline = self.election_deadline
+        if not may_start_election:
+            self.election_deadline = float("inf")
+        try:
+            self._core.doTick(0)
+        finally:
+            if not may_start_election:
+                self.election_deadline = deadline
+
+    def election_timeout(self) -> float:
+        """Return a new random election timeout, in seconds."""
+        seconds: float = self._core._SyncObj__generateRaftTimeout()
+        return seconds

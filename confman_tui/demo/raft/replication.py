@@ -1,0 +1,56 @@
+"""Makes a leader send missing entries and a new commit index without waiting for the next heartbeat."""
+
+from __future__ import annotations
+
+from pysyncobj import SyncObj
+
+from confman_tui.demo.raft.links import Links
+from confman_tui.demo.raft.pysyncobj_hacks import SyncObjInternals
+
+COMMIT_NOTICE_DELAY_S = 0.002
+"""A new commit index is sent to the followers after this time, unless the next write carries it sooner."""
+
+
+class Replicator:
+    """Sends entries and the commit index while the node leads. Call `note_sent` when PySyncObj itself has sent."""
+
+    def __init__(self, core: SyncObj, internals: SyncObjInternals, links: Links) -> None:
+        self._core = core
+        self._internals = internals
+        self._links = links
+        self._sent_commit = 0
+        self.commit_notice_at: float | None = None
+        """When to send the commit index if no other message carries it."""
+
+    def tick(self, now: float) -> None:
+        """Send what is due; called after each of PySyncObj's ticks."""
+        core, internals = self._core, self._internals
+        last = internals.log[-1][1]
+        if not self._links.peers:
+            # Without followers, no response will cause the tick that commits.
+            if core.raftLastApplied < last:
+                internals.log.sync()
+                core.doTick(0)
+            return
+        if any(internals.next_index[self._links.peers[name]] <= last for name in self._links.connected):
+            self._send_entries()
+        elif self._sent_commit < core.raftCommitIndex:
+            if self.commit_notice_at is None:
+                self.commit_notice_at = now + COMMIT_NOTICE_DELAY_S
+            elif now >= self.commit_notice_at:
+                self._send_entries()
+
+    def send_commit_index(self) -> int:
+        """Make sure that the commit index is sent to the followers before any later message, and return it."""
+        if self._sent_commit < self._core.raftCommitIndex:
+            self._send_entries()
+        return self._sent_commit
+
+    def note_sent(self) -> None:
+        """Note that entries were sent, and with them the commit index."""
+        self._sent_commit = self._core.raftCommitIndex
+        self.commit_notice_at = None
+
+    def _send_entries(self) -> None:
+        self._internals.send_entries()
+        self.note_sent()

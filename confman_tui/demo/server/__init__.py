@@ -1,0 +1,1 @@
+"""A demo node's HTTP server, which imitates Confman's API."""

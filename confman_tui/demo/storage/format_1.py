@@ -1,0 +1,150 @@
+"""Reads the files of a demo node in format 1, which hold pickles, and writes them in the present format."""
+
+from __future__ import annotations
+
+import io
+import os
+import pickle
+import struct
+import zlib
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from confman_tui.demo.storage import disk, journal_file, log_entries, meta
+from confman_tui.demo.storage.disk import DamagedError
+from confman_tui.demo.storage.journal import JOURNAL, META
+from confman_tui.demo.storage.journal_file import RaftEntry
+from confman_tui.demo.storage.snapshot import slices
+from confman_tui.demo.storage.snapshot_file import Head, SnapshotReader, SnapshotWriter
+from confman_tui.demo.storage.startup import SNAPSHOT
+from confman_tui.demo.storage.store import Store
+
+_JOURNAL_1 = b"confman-demo-journal-1\n"
+_SNAPSHOT_1 = b"confman-demo-snapshot-1\n"
+_RECORD_1 = struct.Struct("<IIQQ")
+"""Length of the command, checksum of all that follows, index, term."""
+
+
+class _Meta1(msgspec.Struct):
+    term: int
+    vote: str | None
+    commit: int
+
+
+def rewrite(node: Path, new_path: Callable[[Path], Path]) -> None:
+    """Write a node's files in the current format, each to the path that ``new_path`` maps it to.
+
+    Raises DamagedError or OSError.
+    """
+    if not (node / JOURNAL).exists():
+        return
+    entries = _read_journal(node / JOURNAL)
+    if (node / SNAPSHOT).exists():
+        _write_snapshot(node / SNAPSHOT, new_path(node / SNAPSHOT))
+    old = _read_meta(node / META)
+    # As version 1 did at its start: what a loss of power took from the log does not count as committed.
+    last = entries[-1][1] if entries else 1
+    term = max([old.term, *(entry[2] for entry in entries)])
+    new = meta.Meta(term, old.vote if term == old.term else None, max(1, min(old.commit, last)))
+    meta.save(new_path(node / META), new, fsync=True)
+    _write_journal(new_path(node / JOURNAL), entries)
+
+
+def _write_journal(path: Path, entries: Sequence[RaftEntry]) -> None:
+    records = b"".join(map(journal_file.encode_record, entries))
+    fd = disk.create(path)
+    try:
+        disk.write_all(fd, journal_file.new_head(len(records)) + records)
+        disk.sync_file(fd)
+    finally:
+        os.close(fd)
+
+
+def _write_snapshot(old: Path, path: Path) -> None:
+    with os.fdopen(disk.open_regular_file(old, os.O_RDONLY), "rb") as file:
+        if file.read(len(_SNAPSHOT_1)) != _SNAPSHOT_1:
+            raise DamagedError(old, "it does not begin as a snapshot of the demo cluster does", 0)
+        store = Store()
+        try:
+            last, previous, namespaces = _PlainUnpickler(file).load()
+            store.load(namespaces, _read_rows(file))
+            head = Head(_convert_entry(*last), _convert_entry(*previous), store.rows()[0], len(store))
+        except _UNPICKLING_ERRORS as error:
+            raise DamagedError(old, f"it is no whole snapshot ({error})", file.tell()) from None
+    with os.fdopen(disk.create(path), "wb") as written:
+        writer = SnapshotWriter(written, head)
+        for rows in slices(store.rows()[1]):
+            writer.write_slice(rows)
+        written.flush()
+        disk.sync_file(written.fileno())
+    try:
+        for _ in SnapshotReader(path).entries():
+            pass  # checks the type of each value
+    except DamagedError as error:
+        raise DamagedError(old, f"it holds other values than the store's ({error})") from None
+
+
+def _read_rows(file: io.BufferedReader) -> Iterator[tuple[Any, ...]]:
+    while (rows := _PlainUnpickler(file).load()) is not None:
+        yield from rows
+
+
+def _read_meta(path: Path) -> _Meta1:
+    if not path.exists():
+        return _Meta1(0, None, 1)
+    try:
+        return msgspec.json.decode(disk.read_regular_file(path), type=_Meta1)
+    except (msgspec.DecodeError, UnicodeDecodeError) as error:
+        raise DamagedError(path, f"it does not contain a valid term and vote ({error})") from None
+
+
+def _read_journal(path: Path) -> list[RaftEntry]:
+    data = disk.read_regular_file(path)
+    if not data.startswith(_JOURNAL_1):
+        if _JOURNAL_1.startswith(data):
+            return []  # killed while the first bytes were written
+        raise DamagedError(path, "it does not begin as a journal of the demo cluster does", 0)
+    entries: list[RaftEntry] = []
+    at = len(_JOURNAL_1)
+    while at + _RECORD_1.size <= len(data):
+        size, crc, index, term = _RECORD_1.unpack_from(data, at)
+        begin = at + _RECORD_1.size
+        if begin + size > len(data) or not any(data[at:]):
+            break  # cut short by a kill or a loss of power: it was never acknowledged
+        if zlib.crc32(data[at + 8 : begin + size]) != crc:
+            raise DamagedError(path, f"entry {index} is corrupt", at)
+        try:
+            entries.append(_convert_entry(data[begin : begin + size], index, term))
+        except _UNPICKLING_ERRORS as error:
+            raise DamagedError(path, f"entry {index} can't be used: {error}", at) from None
+        at = begin + size
+    return entries
+
+
+def _convert_entry(command: bytes, index: int, term: int) -> RaftEntry:
+    if command[:1] == bytes([log_entries.REGULAR]):
+        command = command[:1] + log_entries.dumps(_PlainUnpickler(io.BytesIO(command[1:])).load())
+    log_entries.check(command)
+    return command, index, term
+
+
+class _PlainUnpickler(pickle.Unpickler):
+    """Loads containers, numbers and strings only: any other pickle could run code."""
+
+    def find_class(self, module: str, name: str) -> Any:
+        raise pickle.UnpicklingError(f"{module}.{name} is no plain value")
+
+
+_UNPICKLING_ERRORS = (
+    pickle.UnpicklingError,
+    EOFError,
+    ValueError,
+    TypeError,
+    AttributeError,
+    LookupError,
+    MemoryError,
+    OverflowError,
+)

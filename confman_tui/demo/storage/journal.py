@@ -1,0 +1,237 @@
+"""A node's Raft log on disk, with its term, vote and commit index.
+
+This replaces PySyncObj's own journal (0.3.17), which can lose acknowledged entries in two ways. After a snapshot it
+empties the file and writes the remaining entries again, so a SIGKILL in between loses them. And if it finds a snapshot
+newer than the journal's beginning at its start (after a kill between the two), it discards the whole journal. Here
+entries are only appended, cut off at the end, or copied to a new file that replaces the old one in a single rename.
+
+Everything is written to the kernel before any message about it is sent, which survives a SIGKILL of all nodes at once.
+With ``fsync`` it is also on the disk by then (`sync`), term and vote included, which survives a loss of power.
+"""
+
+from __future__ import annotations
+
+import logging
+import os
+from collections.abc import Callable
+from pathlib import Path
+from time import perf_counter
+from typing import overload
+
+from pysyncobj.journal import Journal
+
+from confman_tui.demo.storage import disk, journal_file, meta
+from confman_tui.demo.storage.journal_file import HEAD_BYTES, EndMark, encode_record
+from confman_tui.demo.storage.journal_file import RaftEntry as RaftEntry
+
+log = logging.getLogger(__name__)
+
+JOURNAL, META = "journal", "meta.json"
+_COPY_CHUNK_BYTES = 1024 * 1024
+
+
+class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
+    """PySyncObj's journal interface on an append-only file.
+
+    Raises DamagedError if the file is damaged (see `journal_file`), and OSError if the disk accepts no more data; the
+    node must then end, because it can't keep its promises.
+    """
+
+    def __init__(self, folder: Path, *, fsync: bool = False) -> None:
+        self._path = folder / JOURNAL
+        self._meta_path = folder / META
+        self._fsync = fsync
+        self.on_largest_command: Callable[[int], None] = lambda _bytes: None
+        """Called with the size of a command that is the largest so far, before the command can be sent."""
+        self.on_synced: Callable[[float], None] = lambda _seconds: None
+        """Called with the seconds that an fsync took."""
+        self.on_compacted: Callable[[int], None] = lambda _bytes: None
+        """Called with the bytes that a log compaction removed from the file."""
+        self._meta = meta.load(self._meta_path)
+        self._meta_saved = True
+        if not self._path.exists() and not self._path.is_symlink():
+            self._create_file()
+        self._fd = disk.open_regular_file(self._path, os.O_RDWR | os.O_APPEND)
+        contents = journal_file.read(disk.read_regular_file(self._path), self._path)
+        self._entries = contents.entries
+        self._ends = contents.ends
+        """The byte offset at which each entry's record ends."""
+        self._largest = max((len(command) for command, _, _ in self._entries), default=0)
+        if contents.torn_tail:
+            log.warning("%s: cut off %s", self._path.absolute(), contents.torn_tail)
+            os.ftruncate(self._fd, self.size)
+        self._mark = EndMark(self._path, self._fd)
+        self._unsynced = fsync
+        self.sync()
+        self._mark.set(self.size)
+
+    def _create_file(self) -> None:
+        """Create an empty journal atomically."""
+        fresh = self._path.with_suffix(".new")
+        fd = disk.create(fresh)
+        try:
+            disk.write_all(fd, journal_file.new_head())
+            if self._fsync:
+                disk.sync_file(fd)
+        finally:
+            os.close(fd)
+        self._replace_with(fresh)
+
+    def _replace_with(self, fresh: Path) -> None:
+        fresh.replace(self._path)
+        if self._fsync:
+            disk.sync_folder(self._path.parent)
+
+    # -- entries
+
+    def add(self, command: bytes, idx: int, term: int) -> None:
+        entry = (command, idx, term)
+        data = encode_record(entry)
+        disk.write_all(self._fd, data)
+        end = (self._ends[-1] if self._ends else HEAD_BYTES) + len(data)
+        self._ends.append(end)
+        if self._fsync:
+            self._unsynced = True
+        else:
+            self._mark.set(end)
+        if len(command) > self._largest:
+            self._note_largest(len(command))
+        self._entries.append(entry)
+
+    def sync(self) -> None:
+        """Flush all entries to disk if ``fsync`` is on. Call this before sending a message about an entry."""
+        if self._unsynced:
+            began = perf_counter()
+            disk.sync_file(self._fd)
+            self.on_synced(perf_counter() - began)
+            self._unsynced = False
+            self._mark.set(self.size)
+
+    @property
+    def unsynced(self) -> bool:
+        return self._unsynced
+
+    @property
+    def size(self) -> int:
+        """The file's size in bytes."""
+        return self._ends[-1] if self._ends else HEAD_BYTES
+
+    @property
+    def largest_command_bytes(self) -> int:
+        return self._largest
+
+    def _note_largest(self, size: int) -> None:
+        self._largest = size
+        self.on_largest_command(size)
+
+    def clear(self) -> None:
+        self._truncate(HEAD_BYTES, 1)
+        self._entries.clear()
+        self._ends.clear()
+
+    def deleteEntriesFrom(self, entryFrom: int) -> None:
+        if entryFrom >= len(self._entries):
+            return
+        first = self._entries[0][1]
+        self._truncate(self._ends[entryFrom - 1] if entryFrom else HEAD_BYTES, max(1, first + entryFrom - 1))
+        del self._entries[entryFrom:]
+        del self._ends[entryFrom:]
+
+    def _truncate(self, end: int, last_index: int) -> None:
+        """Truncate the file, after lowering the end mark and commit index: a file shorter than those is damaged."""
+        if self._meta.commit > last_index:
+            self._meta.commit = last_index
+            self._save_meta()
+        self.sync()
+        self._mark.set(end)
+        if self._fsync:
+            disk.sync_file(self._fd)
+        os.ftruncate(self._fd, end)
+        self._unsynced = self._fsync
+
+    def deleteEntriesTo(self, entryTo: int) -> None:
+        """Drop the entries before this position: a snapshot contains their effects."""
+        if entryTo <= 0:
+            return
+        remaining = self._entries[entryTo:]
+        fresh = self._path.with_suffix(".new")
+        fd = disk.create(fresh, os.O_APPEND)
+        disk.write_all(fd, journal_file.new_head())
+        ends, part, size = [], bytearray(), HEAD_BYTES
+        for entry in remaining:
+            part += encode_record(entry)
+            ends.append(size + len(part))
+            if len(part) >= _COPY_CHUNK_BYTES:
+                disk.write_all(fd, part)
+                size, part = size + len(part), bytearray()
+        disk.write_all(fd, part)
+        mark = EndMark(fresh, fd)
+        if self._fsync:
+            disk.sync_file(fd)
+        mark.set(ends[-1] if ends else HEAD_BYTES)
+        self._replace_with(fresh)
+        self._close_file()
+        before = self.size
+        self._fd, self._mark, self._unsynced = fd, mark, False
+        self._entries, self._ends = remaining, ends
+        self._note_largest(max((len(command) for command, _, _ in remaining), default=0))
+        self.on_compacted(before - self.size)
+
+    @overload
+    def __getitem__(self, item: int) -> RaftEntry: ...
+    @overload
+    def __getitem__(self, item: slice) -> list[RaftEntry]: ...
+    def __getitem__(self, item: int | slice) -> RaftEntry | list[RaftEntry]:
+        return self._entries[item]
+
+    def __len__(self) -> int:
+        return len(self._entries)
+
+    def _destroy(self) -> None:
+        self.onOneSecondTimer()
+        self.sync()
+        self._close_file()
+
+    def _close_file(self) -> None:
+        self._mark.close()
+        os.close(self._fd)
+        self._fd = -1
+
+    # -- term, vote, commit index
+
+    def setCurrentTerm(self, term: int, votedForNodeId: str | None) -> None:
+        """Store the vote before returning: it must not be forgotten once it was sent (Raft, section 5.2)."""
+        self._meta.term = term
+        self._meta.vote = votedForNodeId
+        self._save_meta()
+
+    def getCurrentTerm(self) -> int:
+        return self._meta.term
+
+    def getVotedForNodeId(self) -> str | None:
+        return self._meta.vote
+
+    def setRaftCommitIndex(self, raftCommitIndex: int) -> None:
+        if self._meta.commit != raftCommitIndex:
+            self._meta.commit = raftCommitIndex
+            self._meta_saved = False
+
+    @property
+    def stored_commit(self) -> int:
+        return self._meta.commit
+
+    def getRaftCommitIndex(self) -> int:
+        """Return the stored commit index, capped at the log's end: missing entries must not count as committed."""
+        last = self._entries[-1][1] if self._entries else 1
+        return max(1, min(self._meta.commit, last))
+
+    def onOneSecondTimer(self) -> None:
+        """Save the commit index if it changed. It may lag on disk, because the leader sends it again."""
+        if not self._meta_saved:
+            self._save_meta()
+
+    def _save_meta(self) -> None:
+        # It must not include an entry that a loss of power would remove.
+        self.sync()
+        meta.save(self._meta_path, self._meta, fsync=self._fsync)
+        self._meta_saved = True

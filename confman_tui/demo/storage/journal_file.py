@@ -1,0 +1,192 @@
+"""The format of the journal's file, and the recovery of a file with an incomplete end.
+
+The file begins with a head: its kind, and the mark, which is the end of the last complete record that another node or a
+client may know of. The mark is moved once a record is complete, by a store into mapped memory, which survives SIGKILL
+like a write but costs no system call. So the state of the file is never ambiguous:
+
+- Anything wrong or missing before the mark is damage, and the node must not start: others rely on these entries.
+- An incomplete record after the mark (cut short, zeros or garbage) is the remainder of one that was never acknowledged
+  when a kill or a loss of power came, and is cut off. It only counts as damage if complete records follow it, since
+  after a loss of power the mark itself may be old.
+
+A record is a head (tag, length, index, term, checksum of the command), the head's own checksum, and the command.
+Because the head has its own checksum, a damaged length can't look like a record that was cut short.
+"""
+
+from __future__ import annotations
+
+import binascii
+import mmap
+import os
+import struct
+import zlib
+from pathlib import Path
+from typing import NamedTuple
+
+from confman_tui.demo.storage import disk, log_entries
+from confman_tui.demo.storage.disk import DamagedError
+
+RaftEntry = tuple[bytes, int, int]
+"""Command, index and term, in the form that PySyncObj uses."""
+
+MAGIC = b"confman-demo-journal-2\n\0"
+_MAGIC_PREFIX = b"confman-demo-journal-"
+HEAD_BYTES = len(MAGIC) + 8
+"""The magic bytes and the end mark."""
+
+_TAG = b"\xc5REC"
+"""Marks the beginning of a record, so that records can be found in a damaged file."""
+_HEAD = struct.Struct("<4sIQQI")
+_CHECK = struct.Struct("<I")
+_RECORD_HEAD = _HEAD.size + _CHECK.size
+
+
+def encode_mark(end: int) -> int:
+    """Pack an offset (48 bits) and its checksum (16 bits) into one word, which a kill can't leave half written."""
+    return end << 16 | binascii.crc_hqx(end.to_bytes(6, "little"), 0xFFFF)
+
+
+class EndMark:
+    """Writes the header field that says where an open journal's complete records end. Raises OSError."""
+
+    def __init__(self, path: Path, fd: int) -> None:
+        self._words: memoryview | None = None
+        self._fd = -1
+        try:
+            self._words = memoryview(mmap.mmap(fd, HEAD_BYTES)).cast("Q")
+        except OSError:
+            # Some network file systems don't support mapping. Not through `fd`, which only appends.
+            self._fd = disk.open_regular_file(path, os.O_WRONLY)
+
+    def set(self, end: int) -> None:
+        """Record that everything before byte ``end`` is complete."""
+        if self._words is not None:
+            self._words[len(MAGIC) // 8] = encode_mark(end)
+        else:
+            os.pwrite(self._fd, struct.pack("=Q", encode_mark(end)), len(MAGIC))
+
+    def close(self) -> None:
+        if self._words is not None:
+            self._words.release()
+        else:
+            os.close(self._fd)
+
+
+def new_head(records: int = 0) -> bytes:
+    """Return the header of a journal that has ``records`` bytes of complete records."""
+    return MAGIC + struct.pack("=Q", encode_mark(HEAD_BYTES + records))
+
+
+def encode_record(entry: RaftEntry) -> bytes:
+    command, index, term = entry
+    head = _HEAD.pack(_TAG, len(command), index, term, zlib.crc32(command))
+    return head + _CHECK.pack(zlib.crc32(head)) + command
+
+
+class Contents(NamedTuple):
+    """The parsed content of a journal file."""
+
+    entries: list[RaftEntry]
+    ends: list[int]
+    """The byte offset at which each entry's record ends."""
+    torn_tail: str
+    """A description of the incomplete end that must be cut off; empty if there is none."""
+
+
+class _BadRecordError(Exception):
+    """There is no complete record at this place; the text says why."""
+
+    def __init__(self, why: str, *, truncated: bool) -> None:
+        super().__init__(why)
+        self.truncated = truncated
+        """Whether the record is valid up to the end of the file, but incomplete."""
+
+
+def read(data: bytes, path: Path) -> Contents:
+    """Parse a journal's file. Raises DamagedError."""
+    mark = _read_mark(data, path)
+    entries: list[RaftEntry] = []
+    ends: list[int] = []
+    at = HEAD_BYTES
+    while at < len(data):
+        try:
+            entry, end = _record_at(data, at)
+        except _BadRecordError as bad:
+            _check_is_torn_tail(data, path, at, mark, entries, bad)
+            return Contents(entries, ends, _torn_tail_text(data, at, bad))
+        if entries and entry[1] != entries[-1][1] + 1:
+            raise DamagedError(path, f"entry {entry[1]} follows entry {entries[-1][1]}", at)
+        try:
+            log_entries.check(entry[0])
+        except ValueError as error:
+            raise DamagedError(path, f"entry {entry[1]} can't be used: {error}", at) from None
+        entries.append(entry)
+        ends.append(end)
+        at = end
+    if at < mark:
+        raise DamagedError(path, f"it ends there, {mark - at} bytes too soon, {_position_text(entries)}", at)
+    return Contents(entries, ends, "")
+
+
+def _read_mark(data: bytes, path: Path) -> int:
+    if not data.startswith(MAGIC):
+        if data.startswith(_MAGIC_PREFIX):
+            raise DamagedError(path, "another version of this program wrote it, and this one does not read it", 0)
+        raise DamagedError(path, "it does not begin as a journal of the demo cluster does", 0)
+    if len(data) < HEAD_BYTES:
+        raise DamagedError(path, "it ends within its head", len(data))
+    (word,) = struct.unpack_from("=Q", data, len(MAGIC))
+    mark: int = word >> 16
+    if encode_mark(mark) != word:
+        raise DamagedError(path, "the mark of its end is corrupt", len(MAGIC))
+    return mark
+
+
+def _record_at(data: bytes, at: int) -> tuple[RaftEntry, int]:
+    if len(data) - at < _RECORD_HEAD:
+        raise _BadRecordError("a record's head is cut short", truncated=True)
+    if not _is_head(data, at):
+        raise _BadRecordError("a record's head is corrupt", truncated=False)
+    _, size, index, term, crc = _HEAD.unpack_from(data, at)
+    begin = at + _RECORD_HEAD
+    end = begin + size
+    if end > len(data):
+        raise _BadRecordError(f"entry {index} is cut short", truncated=True)
+    command = data[begin:end]
+    if zlib.crc32(command) != crc:
+        raise _BadRecordError(f"entry {index} is corrupt", truncated=False)
+    return (command, index, term), end
+
+
+def _is_head(data: bytes, at: int) -> bool:
+    if len(data) - at < _RECORD_HEAD:
+        return False
+    (check,) = _CHECK.unpack_from(data, at + _HEAD.size)
+    return data.startswith(_TAG, at) and zlib.crc32(data[at : at + _HEAD.size]) == check
+
+
+def _check_is_torn_tail(
+    data: bytes, path: Path, at: int, mark: int, entries: list[RaftEntry], bad: _BadRecordError
+) -> None:
+    """Raise DamagedError unless the bytes from here on are the remainder of a record that was never acknowledged."""
+    if at < mark:
+        raise DamagedError(path, f"{bad}, {_position_text(entries)}", at)
+    if bad.truncated:
+        return
+    later = data.find(_TAG, at + 1)
+    while later >= 0:
+        if _is_head(data, later):
+            raise DamagedError(
+                path, f"{bad}, {_position_text(entries)}, and further records follow at byte {later}", at
+            )
+        later = data.find(_TAG, later + 1)
+
+
+def _position_text(entries: list[RaftEntry]) -> str:
+    return f"after entry {entries[-1][1]}" if entries else "before its first entry"
+
+
+def _torn_tail_text(data: bytes, at: int, bad: _BadRecordError) -> str:
+    rest = data[at:]
+    what = "all zero" if not rest.strip(b"\0") else str(bad)
+    return f"the last {len(rest)} bytes, from byte {at} on: {what}"

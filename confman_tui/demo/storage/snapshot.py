@@ -1,0 +1,254 @@
+"""A node's snapshot: the state as of one log entry, so that the log before it can be dropped.
+
+Replaces PySyncObj's `Serializer`, which compresses everything in a forked process: with 10,000 entries of 1 KB that
+keeps a core busy for a third of a second on each node, which would distort a benchmark. Here the event loop writes one
+slice at a time between requests, so that no pause is longer than a few milliseconds.
+
+A snapshot is used only after all of it was read and checked (`snapshot_file`), both at the start and before one from
+the leader replaces the node's own. PySyncObj would continue with an empty store if one can't be loaded.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import os
+from collections.abc import Hashable, Iterator
+from pathlib import Path
+from typing import Any, BinaryIO, NamedTuple
+
+from pysyncobj.config import SERIALIZER_STATE
+
+from confman_tui.demo.storage import disk
+from confman_tui.demo.storage.disk import DamagedError
+from confman_tui.demo.storage.journal_file import RaftEntry
+from confman_tui.demo.storage.snapshot_file import Head, SnapshotReader, SnapshotWriter
+from confman_tui.demo.storage.store import Store, StoredEntry
+
+log = logging.getLogger(__name__)
+
+SLICE_ROWS = 200
+SLICE_CHARACTERS = 512 * 1024
+"""Max rows and bytes of values in a slice (its last row may exceed them), so that writing takes a few ms."""
+SLICE_PAUSE_S = 0.004
+PART_BYTES = 1024 * 1024
+RETRY_S = 10.0
+"""Seconds until the next attempt after a failed snapshot; the journal just grows in the meantime."""
+
+Part = tuple[bytes, int, bool]
+"""A part of a snapshot file: its bytes, their offset, and whether the file has ended (then without bytes)."""
+
+
+class _SnapshotInProgress(NamedTuple):
+    file: BinaryIO
+    writer: SnapshotWriter
+    slices: Iterator[list[tuple[Any, ...]]]
+
+
+class LastEntries(NamedTuple):
+    """The last two log entries that a snapshot includes."""
+
+    previous: RaftEntry
+    last: RaftEntry
+
+
+class Snapshots:
+    """Writes, loads, sends and receives snapshots, with the interface of PySyncObj's `Serializer`."""
+
+    def __init__(self, store: Store, file: Path, *, fsync: bool = False) -> None:
+        self._store = store
+        self._file = file
+        self._fsync = fsync
+        self._new_file = file.with_suffix(".new")
+        self._incoming_file = file.with_suffix(".incoming")
+        self._writing: _SnapshotInProgress | None = None
+        self._state: int = SERIALIZER_STATE.NOT_SERIALIZING
+        self._entry_id: int | None = None
+        self._retry_at = 0.0
+        self._outgoing: dict[Hashable, BinaryIO] = {}
+        self._incoming: BinaryIO | None = None
+        self._loaded: LastEntries | None = None
+        """Set when the store already holds the file's state: the result of the next `deserialize`."""
+        self.rejection_reason = ""
+        """Why the leader's last snapshot was unusable; empty otherwise. While set, the store lacks compacted
+        entries."""
+
+    # -- writing
+
+    def checkSerializing(self) -> tuple[int, int | None]:
+        """Return the state of the snapshot being written; success or failure is reported only once."""
+        state = self._state
+        if state in (SERIALIZER_STATE.SUCCESS, SERIALIZER_STATE.FAILED):
+            self._state = SERIALIZER_STATE.NOT_SERIALIZING
+            for file in self._outgoing.values():
+                file.close()
+            self._outgoing.clear()
+        return state, self._entry_id
+
+    def serialize(self, data: tuple[Any, RaftEntry, RaftEntry, Any], id: int) -> None:
+        """Start writing a snapshot; `data` contains its last two log entries."""
+        loop = asyncio.get_running_loop()
+        if loop.time() < self._retry_at:
+            return
+        self._entry_id = id
+        _, last, previous, _ = data
+        namespaces, entries = self._store.rows()
+        try:
+            file = os.fdopen(disk.create(self._new_file), "wb")
+            writer = SnapshotWriter(file, Head(last, previous, namespaces, len(entries)))
+        except OSError as error:
+            self._failed(error)
+            return
+        self._writing = _SnapshotInProgress(file, writer, slices(entries))
+        self._state = SERIALIZER_STATE.SERIALIZING
+        loop.call_later(SLICE_PAUSE_S, self._write_slice, self._writing)
+
+    def _write_slice(self, writing: _SnapshotInProgress) -> None:
+        if writing is not self._writing:
+            return
+        loop = asyncio.get_running_loop()
+        try:
+            rows = next(writing.slices, None)
+            if rows is not None:
+                writing.writer.write_slice(rows)
+                loop.call_later(SLICE_PAUSE_S, self._write_slice, writing)
+                return
+            writing.file.flush()
+        except OSError as error:
+            self._failed(error)
+            return
+        if self._fsync:
+            # In another thread: syncing a large file takes so long that the others would elect another leader.
+            synced = loop.run_in_executor(None, disk.sync_file, writing.file.fileno())
+            synced.add_done_callback(lambda done: self._finish(writing, done.exception()))
+        else:
+            self._finish(writing, None)
+
+    def _finish(self, writing: _SnapshotInProgress, error: BaseException | None) -> None:
+        if writing is not self._writing:
+            return
+        try:
+            if error is not None:
+                raise error
+            writing.file.close()
+            self._replace(self._new_file)
+        except OSError as failure:
+            self._failed(failure)
+        else:
+            self._writing = None
+            self._state = SERIALIZER_STATE.SUCCESS
+
+    def _replace(self, fresh: Path) -> None:
+        fresh.replace(self._file)
+        if self._fsync:
+            disk.sync_folder(self._file.parent)
+
+    def _failed(self, error: OSError) -> None:
+        log.error("no snapshot could be written: %s", error)
+        self._retry_at = asyncio.get_running_loop().time() + RETRY_S
+        self._give_up_writing()
+        self._state = SERIALIZER_STATE.FAILED
+
+    def _give_up_writing(self) -> None:
+        writing, self._writing = self._writing, None
+        if writing is not None:
+            writing.file.close()
+
+    # -- reading
+
+    def load(self) -> LastEntries | None:
+        """Load the snapshot into the store before PySyncObj starts, and return its last two log entries.
+
+        Returns None without a file. Raises DamagedError or OSError, and then leaves the store unchanged.
+        """
+        if not self._file.exists() and not self._file.is_symlink():
+            return None
+        self._loaded = self._load(self._file)
+        return self._loaded
+
+    def _load(self, file: Path) -> LastEntries:
+        reader = SnapshotReader(file)
+        head = reader.head
+        self._store.load(head.namespaces, reader.entries())
+        return LastEntries(head.previous, head.last)
+
+    def deserialize(self) -> tuple[None, RaftEntry, RaftEntry, tuple[()]]:
+        """Return the last two log entries in the loaded state, and no cluster (membership is fixed)."""
+        loaded, self._loaded = self._loaded, None
+        if loaded is None:
+            loaded = self._load(self._file)
+        return None, loaded.last, loaded.previous, ()
+
+    # -- sending and receiving
+
+    def getTransmissionData(self, transmissionID: Hashable) -> Part | None:
+        """Return the next part of the snapshot for a node. PySyncObj looks only at the part's last item."""
+        file = self._outgoing.get(transmissionID)
+        if file is None:
+            if not self._file.exists():
+                return None
+            file = self._outgoing[transmissionID] = os.fdopen(disk.open_regular_file(self._file, os.O_RDONLY), "rb")
+        offset = file.tell()
+        data = file.read(PART_BYTES)
+        if not data:
+            self.cancelTransmisstion(transmissionID)
+        return data, offset, not data
+
+    def cancelTransmisstion(self, id: Hashable) -> None:
+        """Make the next transfer to this node start from the beginning. The misspelling is PySyncObj's."""
+        file = self._outgoing.pop(id, None)
+        if file is not None:
+            file.close()
+
+    def setTransmissionData(self, data: Part | None) -> bool:
+        """Store a part from the leader. Return True once the snapshot is complete and in use."""
+        if data is None:
+            return False
+        part, offset, ended = data
+        if offset == 0:
+            self._drop_incoming()
+            self._incoming = os.fdopen(disk.create(self._incoming_file), "wb")
+        if self._incoming is None or self._incoming.tell() != offset:
+            # A part was lost with a link. Without a response, the leader will start again.
+            self._drop_incoming()
+            return False
+        self._incoming.write(part)
+        if not ended:
+            return False
+        if self._fsync:
+            self._incoming.flush()
+            disk.sync_file(self._incoming.fileno())
+        self._drop_incoming()
+        try:
+            loaded = self._load(self._incoming_file)
+        except DamagedError as error:
+            # Without a response the leader sends it again.
+            if not self.rejection_reason:
+                log.error("not ready, because the snapshot that the leader sent can't be taken: %s", error)
+            self.rejection_reason = str(error)
+            return False
+        # A snapshot that is being written here is older, and must not replace this one.
+        self._give_up_writing()
+        self._state = SERIALIZER_STATE.NOT_SERIALIZING
+        self._replace(self._incoming_file)
+        self._loaded, self.rejection_reason = loaded, ""
+        return True
+
+    def _drop_incoming(self) -> None:
+        if self._incoming is not None:
+            self._incoming.close()
+            self._incoming = None
+
+
+def slices(entries: list[tuple[tuple[str, str], StoredEntry]]) -> Iterator[list[tuple[Any, ...]]]:
+    """Yield the entries as rows, grouped into the slices of a snapshot file."""
+    rows: list[tuple[Any, ...]] = []
+    characters = 0
+    for place, entry in entries:
+        rows.append((*place, *entry))
+        characters += len(entry.value)
+        if len(rows) == SLICE_ROWS or characters >= SLICE_CHARACTERS:
+            yield rows
+            rows, characters = [], 0
+    if rows:
+        yield rows

@@ -1,0 +1,130 @@
+"""The format of a snapshot's file: a head, and the entries in slices. Each slice has its length and a running checksum,
+which reveals parts that are damaged, missing or from another file. Everything is MessagePack with fixed types.
+"""
+
+from __future__ import annotations
+
+import os
+import struct
+import zlib
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Annotated, Any, BinaryIO
+
+import msgspec
+
+from confman_tui.demo.storage import disk, log_entries
+from confman_tui.demo.storage.disk import DamagedError
+from confman_tui.demo.storage.journal_file import RaftEntry
+
+MAGIC = b"confman-demo-snapshot-2\n"
+_MAGIC_PREFIX = b"confman-demo-snapshot-"
+_FRAME = struct.Struct("<II")
+"""The length of the slice that follows, and the checksum up to the slice's end."""
+
+NamespaceRow = tuple[str, str | None, str, str]
+"""Path, description, owner, time."""
+EntryRow = tuple[str, str, str, str, int, str, str]
+"""Namespace and key, then the fields of `StoredEntry`."""
+
+
+class Head(msgspec.Struct, frozen=True, array_like=True, forbid_unknown_fields=True):
+    """The header of a snapshot file."""
+
+    last: RaftEntry
+    previous: RaftEntry
+    """The last two log entries that the snapshot includes."""
+    namespaces: list[NamespaceRow]
+    rows: Annotated[int, msgspec.Meta(ge=0)]
+    """The number of entries that follow."""
+
+
+_decode_head = msgspec.msgpack.Decoder(Head).decode
+_decode_slice = msgspec.msgpack.Decoder(list[EntryRow]).decode
+
+
+class SnapshotWriter:
+    """Writes a snapshot into an open file. Raises OSError."""
+
+    def __init__(self, file: BinaryIO, head: Head) -> None:
+        self._file = file
+        self._crc = zlib.crc32(MAGIC)
+        file.write(MAGIC)
+        self._write(head)
+
+    def write_slice(self, rows: Sequence[Any]) -> None:
+        self._write(rows)
+
+    def _write(self, data: Any) -> None:
+        payload = log_entries.encoded(data)
+        size = len(payload).to_bytes(4, "little")
+        self._crc = zlib.crc32(payload, zlib.crc32(size, self._crc))
+        self._file.write(_FRAME.pack(len(payload), self._crc))
+        self._file.write(payload)
+
+
+class SnapshotReader:
+    """Reads a snapshot once, from beginning to end. Raises DamagedError or OSError."""
+
+    def __init__(self, path: Path) -> None:
+        self._path = path
+        self._file = os.fdopen(disk.open_regular_file(path, os.O_RDONLY), "rb")
+        try:
+            self._left = os.fstat(self._file.fileno()).st_size
+            self._crc = zlib.crc32(MAGIC)
+            self._at = 0
+            begin = self._read_exactly(len(MAGIC))
+            if begin != MAGIC:
+                other = begin.startswith(_MAGIC_PREFIX)
+                raise DamagedError(
+                    path, "another version of this program wrote it" if other else "it is no snapshot", 0
+                )
+            self.head: Head = self._read_frame(_decode_head)
+            for command, index, _ in (self.head.previous, self.head.last):
+                self._check(command, index)
+        except BaseException:
+            self._file.close()
+            raise
+
+    def _check(self, command: bytes, index: int) -> None:
+        try:
+            log_entries.check(command)
+        except ValueError as error:
+            raise DamagedError(self._path, f"entry {index} can't be used: {error}", len(MAGIC)) from None
+
+    def entries(self) -> Iterator[EntryRow]:
+        """Yield all rows, then close the file."""
+        with self._file:
+            missing = self.head.rows
+            while missing:
+                rows: list[EntryRow] = self._read_frame(_decode_slice)
+                missing -= len(rows)
+                if missing < 0 or not rows:
+                    raise DamagedError(
+                        self._path, f"it holds other entries than the {self.head.rows} of its head", self._at
+                    )
+                yield from rows
+            if self._left:
+                raise DamagedError(self._path, f"{self._left} extra bytes follow its end", self._at)
+
+    def _read_frame(self, decode: Any) -> Any:
+        begin = self._at
+        size, crc = _FRAME.unpack(self._read_exactly(_FRAME.size))
+        payload = self._read_exactly(size)
+        self._crc = zlib.crc32(payload, zlib.crc32(size.to_bytes(4, "little"), self._crc))
+        if self._crc != crc:
+            raise DamagedError(self._path, "the data there is corrupt", begin)
+        try:
+            return decode(payload)
+        except (msgspec.DecodeError, RecursionError, UnicodeDecodeError) as error:
+            raise DamagedError(self._path, f"the data there is not part of a snapshot ({error})", begin) from None
+
+    def _read_exactly(self, size: int) -> bytes:
+        if size > self._left:
+            raise DamagedError(self._path, f"it ends {size - self._left} bytes too soon", self._at + self._left)
+        data = self._file.read(size)
+        if len(data) != size:
+            raise DamagedError(self._path, "it became shorter while it was read", self._at + len(data))
+        self._left -= size
+        self._at += size
+        return data

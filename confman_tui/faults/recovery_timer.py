@@ -1,0 +1,232 @@
+"""Times a node's recovery from a fault, and measures its impact on the cluster. No I/O."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+
+from confman_tui.cluster.caught_up import why_behind
+from confman_tui.cluster.downtime.gaps import SETTLE_S, WriteStream
+from confman_tui.cluster.election_analysis.attribution import SLACK_S
+from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.recovery import BASELINE_S, measuring_span_s, rate_before
+from confman_tui.cluster.states import ClusterView, Poll, PollKind
+from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.faults.throughput_dip import Dip, dip_between
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.settings.fault_kinds import ALL_FAULTS
+
+STEPS_LIMIT_S = 60.0
+"""Recovery steps that a node has not completed within this time stay unknown."""
+READS_LIMIT_S = 5.0
+"""How long to wait for a first read from a node that already follows the leader."""
+ATTRIBUTION_WINDOW_S = 2.0
+"""A throughput dip or an election that begins this soon after the last step is attributed to the recovery."""
+DIP_LIMIT_S = 30.0
+"""A longer dip counts as the new normal."""
+LASTING_S = 0.5
+"""A dip that ends this shortly before the latest data may continue."""
+_MAX_WRITES_PER_KEY = 64
+
+
+@dataclass(slots=True)
+class _OpenRecovery:
+    """A recovery that is being measured, in absolute times."""
+
+    recovery: NodeRecovery
+    steady_from: float | None
+    """Since when the write rate had been steady before the recovery; None: it was disturbed."""
+    responded_at: float | None = None
+    followed_at: float | None = None
+    fresh_read_at: float | None = None
+    last_poll_sent: float = 0.0
+    last_conclusive_read: float = 0.0
+    uncertainty_s: float = 0.0
+    reads: int = 0
+    election: Election | None = None
+    next_fault_at: float | None = None
+    steps_reported: bool = False
+    attribute_until: float = 0.0
+    newest: dict[str, deque[tuple[float, int]]] = field(default_factory=dict)
+    """(acknowledged at, value) of each register's latest writes."""
+
+    def with_steps(self) -> NodeRecovery:
+        found = self.recovery
+        caught_up = (
+            None
+            if self.fresh_read_at is None or self.followed_at is None
+            else max(self.fresh_read_at, self.followed_at)
+        )
+        seconds = [None if at is None else at - found.at for at in (self.responded_at, self.followed_at, caught_up)]
+        return replace(
+            found,
+            answers_s=seconds[0],
+            follows_s=seconds[1],
+            caught_up_s=seconds[2],
+            uncertainty_s=self.uncertainty_s,
+        )
+
+    def record_step(self, at: float, previous_observation: float) -> float:
+        """Widen the uncertainty for a step that was first seen at ``at``, and return ``at``."""
+        self.uncertainty_s = max(self.uncertainty_s, at - max(previous_observation, self.recovery.at))
+        return at
+
+
+class RecoveryTimer:
+    """Times each node's recovery, from the undo of a fault until the node has caught up. Not thread-safe.
+
+    Then it measures the impact until the next fault: a throughput dip, failed writes, another election. `tick` returns
+    each recovery twice: when its steps are known, and when its impact is.
+    """
+
+    def __init__(self, writes: WriteStream) -> None:
+        self._writes = writes
+        self._active_faults: dict[str, Fault] = {}
+        self._open: list[_OpenRecovery] = []
+        self._load_since = float("-inf")
+        self._undisturbed_since = float("-inf")
+        self._open_election: Election | None = None
+
+    def on_fault(self, fault: Fault) -> None:
+        if fault.kind in ALL_FAULTS:
+            self._active_faults.setdefault(fault.node, fault)
+            for opened in self._open:
+                opened.next_fault_at = fault.at if opened.next_fault_at is None else opened.next_fault_at
+            return
+        hurt = self._active_faults.pop(fault.node, None)
+        kind, away_s = (None, None) if hurt is None else (hurt.kind, fault.at - hurt.at)
+        found = NodeRecovery(fault.node, fault.at, kind, fault.by, away_s)
+        steady_from = max(self._load_since, self._undisturbed_since) if self._open_election is None else None
+        self._open.append(_OpenRecovery(found, steady_from))
+
+    def load_changed(self, at: float) -> None:
+        """Record a change in the number of writers: throughput before and after can't be compared."""
+        self._load_since = at
+
+    def on_election(self, election: Election, *, over: bool) -> None:
+        self._open_election = None if over else election
+        first = election.first_write_s
+        if over and first is not None:
+            self._undisturbed_since = election.origin + max(first, election.recover90_s or 0.0)
+        if election.fault is not None:
+            return
+        for opened in self._open:
+            lost = election.origin + (election.lost_s or 0.0)
+            of_it = opened.recovery.at <= lost and election.origin >= opened.recovery.at - SLACK_S
+            if of_it and (opened.election is None or opened.election.origin == election.origin):
+                opened.election = election
+
+    def polled(self, poll: Poll, view: ClusterView) -> None:
+        """Record a poll; ``view`` already includes it."""
+        for opened in self._open:
+            if opened.steps_reported or poll.node != opened.recovery.node:
+                continue
+            if poll.kind is PollKind.ANSWER and poll.answered >= opened.recovery.at:
+                # An answer to a poll sent before the fault ended shows that the node answers, not its present standing.
+                if opened.responded_at is None:
+                    opened.responded_at = opened.record_step(poll.answered, opened.last_poll_sent)
+                is_of_now = poll.sent >= opened.recovery.at
+                if opened.followed_at is None and is_of_now and not why_behind(view, view.node(poll.node)):
+                    opened.followed_at = opened.record_step(poll.answered, opened.last_poll_sent)
+            opened.last_poll_sent = poll.sent
+
+    def on_operation(self, operation: Operation) -> None:
+        for opened in self._open:
+            if operation.kind is Kind.REGISTER_WRITE:
+                if operation.outcome is WriteOutcome.ACKNOWLEDGED:
+                    kept = opened.newest.setdefault(operation.key, deque(maxlen=_MAX_WRITES_PER_KEY))
+                    kept.append((operation.end, operation.value))
+                continue
+            if operation.node == opened.recovery.node and not opened.steps_reported:
+                self._on_read(opened, operation)
+
+    def _on_read(self, opened: _OpenRecovery, read: Operation) -> None:
+        at, answered = opened.recovery.at, read.ok
+        if answered and at <= read.end < (opened.responded_at or float("inf")):
+            # A read waits for its answer for longer than a poll, which a node that is starting may miss.
+            opened.responded_at = opened.record_step(read.end, opened.last_poll_sent)
+        if read.start < at:
+            return
+        opened.reads += 1
+        known = (value for end, value in opened.newest.get(read.key, ()) if end <= read.start)
+        newest = max(known, default=0)
+        if answered and opened.fresh_read_at is None and 0 < newest <= read.value:
+            opened.fresh_read_at = opened.record_step(read.end, opened.last_conclusive_read)
+        if newest or not answered:
+            opened.last_conclusive_read = read.start
+
+    def so_far(self, ended: Fault) -> NodeRecovery | None:
+        """Return the steps so far of the recovery that began with the undo ``ended``; None once it is over."""
+        key = (ended.node, ended.at)
+        return next((one.with_steps() for one in self._open if (one.recovery.node, one.recovery.at) == key), None)
+
+    def tick(self, now: float) -> tuple[NodeRecovery, ...]:
+        """Return the recoveries with new results; call after each `WriteStream.drain`."""
+        found = tuple(self._new_results(now))
+        self._open = [opened for opened in self._open if not opened.recovery.over]
+        return found
+
+    def _new_results(self, now: float) -> Iterator[NodeRecovery]:
+        for opened in self._open:
+            if not opened.steps_reported and self._steps_over(opened, now):
+                opened.steps_reported, opened.recovery = True, opened.with_steps()
+                opened.attribute_until = opened.recovery.at + (opened.recovery.total_s or 0.0) + ATTRIBUTION_WINDOW_S
+                yield opened.recovery
+            if opened.steps_reported and (cost := self._with_impact(opened, now)) is not None:
+                opened.recovery = cost
+                yield cost
+
+    def _steps_over(self, opened: _OpenRecovery, now: float) -> bool:
+        if opened.followed_at is not None and opened.fresh_read_at is not None:
+            return True
+        never_read = opened.followed_at is not None and opened.reads == 0 and now - opened.followed_at > READS_LIMIT_S
+        again = opened.recovery.node in self._active_faults
+        return never_read or again or now - opened.recovery.at > STEPS_LIMIT_S
+
+    # -- impact on the cluster
+
+    def _with_impact(self, opened: _OpenRecovery, now: float) -> NodeRecovery | None:
+        """Return the recovery with its impact; None while that is unknown."""
+        found, settled = opened.recovery, now - SETTLE_S
+        if opened.next_fault_at is not None:
+            until = min(opened.next_fault_at, settled)
+        elif settled < opened.attribute_until or self._election_continues(opened, now):
+            return None
+        else:
+            until = opened.attribute_until
+        comparable, dip = self._dip(opened, until)
+        if dip is not None:
+            if opened.next_fault_at is None and until - dip.end < LASTING_S and settled - found.at < DIP_LIMIT_S:
+                opened.attribute_until += LASTING_S
+                return None
+            found = replace(found, dip_s=dip.end - dip.start, dip_share=dip.share, writes_missed=dip.missed)
+        elif comparable:
+            found = replace(found, dip_s=0.0)
+        if (election := opened.election) is not None:
+            lost_s = max(0.0, election.origin + (election.lost_s or 0.0) - found.at)
+            found = replace(found, election_s=lost_s, new_leader=election.new_leader)
+        return replace(found, writes_failed=self._writes.evidence.failures_between(found.at, until), over=True)
+
+    def _dip(self, opened: _OpenRecovery, until: float) -> tuple[bool, Dip | None]:
+        """Return whether the throughput is comparable with that before the recovery, and the dip, if any."""
+        at, known_from, history = opened.recovery.at, opened.steady_from, self._writes.history
+        if known_from is None or self._load_since > at:
+            return False, None
+        rate = rate_before(history, at, known_from)
+        if rate is None or until - at < measuring_span_s(rate):
+            return False, None
+        return True, dip_between(history, at, until, rate, min(BASELINE_S, at - known_from))
+
+    def _election_continues(self, opened: _OpenRecovery, now: float) -> bool:
+        """Return whether an election that the recovery caused is in progress or has only just ended."""
+        election = opened.election
+        if election is None or now - opened.recovery.at > STEPS_LIMIT_S:
+            return False
+        if self._open_election is not None and self._open_election.origin == election.origin:
+            return True
+        opened.attribute_until = max(
+            opened.attribute_until, election.origin + (election.first_write_s or 0.0) + ATTRIBUTION_WINDOW_S
+        )
+        return now - SETTLE_S < opened.attribute_until

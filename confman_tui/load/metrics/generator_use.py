@@ -1,0 +1,103 @@
+"""Summarizes the load generator's resource use over a run: mean and maximum of CPU, CPU wait and event-loop lag."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from confman_tui.load.metrics.saturation import GeneratorSample
+from confman_tui.load.run_model import SecondSample
+
+_MIN_SAMPLE_S = 0.2
+"""Shorter samples (a run's last moment) are left out: their CPU shares reflect mostly the clock's granularity."""
+
+
+@dataclass(frozen=True, slots=True)
+class MeanAndMax:
+    """A gauge's time-weighted mean and its maximum over a run, without the warm-up."""
+
+    mean: float
+    max: float
+
+
+@dataclass(frozen=True, slots=True)
+class GeneratorUse:
+    """What the generator and its machine used over a run. CPU of single threads and processes in cores."""
+
+    gauges: Mapping[str, MeanAndMax]
+    worker_cpu: Mapping[str, MeanAndMax] = field(default_factory=dict)
+    node_cpu: Mapping[str, MeanAndMax] = field(default_factory=dict)
+
+
+GAUGES = (
+    "engine_cpu",
+    "engine_wait",
+    "worker_cpu_max",
+    "worker_wait_max",
+    "program_cpu",
+    "machine_cpu",
+    "hub_lag_ms",
+    "conductor_lag_ms",
+    "screen_lag_ms",
+    "in_flight",
+    "oldest_in_flight_s",
+)
+"""The gauges' names in files. ``machine_cpu`` is a share of all cores, other CPU gauges are in cores, and waits are
+shares of time."""
+
+
+def gauges_of(sample: SecondSample, generator: GeneratorSample | None) -> dict[str, float | None]:
+    tui_lag_s = generator.screen_lag_s if generator is not None else None
+    return {
+        "engine_cpu": sample.engine_cpu,
+        "engine_wait": generator.engine_wait if generator is not None else None,
+        "worker_cpu_max": max(sample.worker_cpu.values(), default=None),
+        "worker_wait_max": max(sample.worker_wait.values(), default=None),
+        "program_cpu": generator.program_cpu if generator is not None else None,
+        "machine_cpu": generator.machine_cpu if generator is not None else None,
+        "hub_lag_ms": sample.hub_lag_s * 1000,
+        "conductor_lag_ms": generator.conductor_lag_s * 1000 if generator is not None else None,
+        "screen_lag_ms": tui_lag_s * 1000 if tui_lag_s is not None else None,
+        "in_flight": sample.in_flight,
+        "oldest_in_flight_s": sample.oldest_in_flight_s,
+    }
+
+
+class _WeightedMeans:
+    """Mean and maximum per name, weighted by time."""
+
+    def __init__(self) -> None:
+        self._sums: dict[str, tuple[float, float, float]] = {}
+
+    def add(self, values: Mapping[str, float | None], seconds: float) -> None:
+        for name, value in values.items():
+            if value is not None:
+                weight, total, peak = self._sums.get(name, (0.0, 0.0, value))
+                self._sums[name] = (weight + seconds, total + value * seconds, max(peak, value))
+
+    def summaries(self) -> dict[str, MeanAndMax]:
+        return {name: MeanAndMax(total / weight, peak) for name, (weight, total, peak) in self._sums.items()}
+
+
+class GeneratorUseTotals:
+    """Adds up the gauges of a run's seconds."""
+
+    def __init__(self) -> None:
+        self._gauges, self._workers, self._nodes = _WeightedMeans(), _WeightedMeans(), _WeightedMeans()
+        self._empty = True
+
+    def add(self, sample: SecondSample, generator: GeneratorSample | None) -> None:
+        seconds = sample.end - sample.start
+        if sample.warmup or seconds <= 0 or (seconds < _MIN_SAMPLE_S and not self._empty):
+            return
+        self._empty = False
+        self._gauges.add(gauges_of(sample, generator), seconds)
+        self._workers.add(sample.worker_cpu, seconds)
+        if generator is not None:
+            self._nodes.add(generator.node_cpu, seconds)
+
+    def summary(self) -> GeneratorUse | None:
+        """Return the generator's resource use so far, or None before the first sample."""
+        if self._empty:
+            return None
+        return GeneratorUse(self._gauges.summaries(), self._workers.summaries(), self._nodes.summaries())

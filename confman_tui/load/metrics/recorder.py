@@ -1,0 +1,128 @@
+"""Counts the requests of one process's users, and produces one `SecondCounts` per second.
+
+Each latency is counted as soon as its request ends, so that no work at a second's end holds up the users. `RunTotals`
+computes the metrics from these counts, possibly in another process.
+"""
+
+from __future__ import annotations
+
+from typing import Any, Protocol
+
+from confman_tui.load.metrics.second_counts import OperationCounts, SecondCounts, add_counts
+from confman_tui.load.metrics.stalls import StallMeter
+from confman_tui.load.run_model import LOCAL_CAUSES, LOCUST_ROWS, Cause
+from confman_tui.load.schedule import Schedule
+from confman_tui.load.transport.failures import RequestFailure
+from confman_tui.settings.workload import READ_KINDS
+
+_KIND_BY_REQUEST_TYPE = {request_type: kind for kind, (request_type, _name) in LOCUST_ROWS.items()}
+
+
+class UsersState(Protocol):
+    """The state of the users that goes into each second's counts; implemented by `RunContext`."""
+
+    in_flight: dict[int, float]
+    stalls: StallMeter
+    schedule: Schedule | None
+
+    def oldest_s(self, at: float) -> float: ...
+
+
+class Recorder:
+    """Counts the request events of one Locust environment. Used on the thread that runs the users."""
+
+    def __init__(self, started: float) -> None:
+        self._second = SecondCounts(started, started)
+        self._reads_ok = 0
+        self._reads_failed = 0
+        self._last_read_mark = (started, 0, 0)
+        """When reads were last marked, and how many of this second had succeeded and failed by then."""
+
+    @property
+    def second_start(self) -> float:
+        return self._second.start
+
+    @property
+    def pending_requests(self) -> int:
+        return self._second.requests
+
+    def on_request(
+        self,
+        request_type: str,
+        response_time: float,
+        exception: Any = None,
+        late_us: int | None = None,
+        node: str = "",
+        redirect_us: int | None = None,
+        **_: Any,
+    ) -> None:
+        """Count one of Locust's request events; ``response_time`` is in ms.
+
+        ``late_us`` is how long after its due time an open loop's request began, which counts as latency. ``node`` is
+        where the request was sent first, and ``redirect_us`` the time until it was redirected (None: it was not).
+        """
+        second = self._second
+        sent = second.by_node.get(node)
+        if sent is None:
+            sent = second.by_node[node] = {}
+        kind = _KIND_BY_REQUEST_TYPE[request_type]
+        counts = sent.get(kind)
+        if counts is None:
+            counts = sent[kind] = OperationCounts()
+        if exception is None:
+            took_us = int(response_time * 1000)
+            if late_us is not None:
+                second.uncorrected[took_us] = second.uncorrected.get(took_us, 0) + 1
+                took_us += late_us
+            counts.latencies[took_us] = counts.latencies.get(took_us, 0) + 1
+            self._reads_ok += kind in READ_KINDS
+            if redirect_us is not None:
+                second.redirected += 1
+                second.redirects[redirect_us] = second.redirects.get(redirect_us, 0) + 1
+            return
+        failure = (
+            exception if isinstance(exception, RequestFailure) else RequestFailure(Cause.OTHER, "response not checked")
+        )
+        if redirect_us is not None:
+            second.redirected += 1
+        counts.failed += 1
+        if kind in READ_KINDS:
+            # a request that never left this machine says nothing about an election
+            self._reads_failed += failure.cause not in LOCAL_CAUSES
+        add_counts(second.failures, {(kind, failure.cause, failure.text): 1})
+
+    def mark_reads(self, at: float) -> None:
+        """Record how many reads ended since the last mark: elections need a finer resolution than seconds."""
+        since, ok, failed = self._last_read_mark
+        self._last_read_mark = (at, self._reads_ok, self._reads_failed)
+        more_ok, more_failed = self._reads_ok - ok, self._reads_failed - failed
+        if more_ok or more_failed:
+            begin, end = (max(0, round((moment - self.second_start) * 1000)) for moment in (since, at))
+            self._second.read_marks += (begin, end, more_ok, more_failed)
+
+    def close_second(
+        self,
+        at: float,
+        context: UsersState,
+        *,
+        users: int,
+        engine_cpu: float = 0.0,
+        hub_lag_s: float = 0.0,
+    ) -> SecondCounts:
+        """Return the counts of the current second, which ends at ``at``, and begin the next."""
+        self.mark_reads(at)
+        self._last_read_mark, self._reads_ok, self._reads_failed = (at, 0, 0), 0, 0
+        second, self._second = self._second, SecondCounts(at, at)
+        second.end = at
+        second.users = users
+        second.in_flight = len(context.in_flight)
+        second.oldest_in_flight_s = context.oldest_s(at)
+        second.client_stall_s, second.stalled, second.still_stalled = context.stalls.close_interval(at)
+        second.engine_cpu = engine_cpu
+        second.hub_lag_s = hub_lag_s
+        schedule = context.schedule
+        if schedule is not None:
+            second.rate = schedule.rate
+            second.not_started = schedule.not_started(at)
+            second.schedule_lag_s = schedule.pop_max_lag_s(at)
+        return second

@@ -1,0 +1,289 @@
+"""Turns a run's per-second counts into samples, and adds them up to the run's outcome."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict, deque
+from collections.abc import Collection, Mapping
+from dataclasses import asdict
+
+from confman_tui.cluster.polling_mode import late_write_s
+from confman_tui.core.percentiles import nearest_ranks
+from confman_tui.load.metrics.histogram import LatencyCounts, encode, percentiles_us
+from confman_tui.load.metrics.second_counts import FailureKey, OperationCounts, SecondCounts, add_counts
+from confman_tui.load.run_model import (
+    Cause,
+    NodeOutcome,
+    OpeningSeconds,
+    OperationOutcome,
+    OperationSample,
+    RunOutcome,
+    SecondSample,
+    UncorrectedLatencies,
+    merged_latencies,
+)
+from confman_tui.settings.values import MAX_USERS
+from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
+
+OPENING_S = 2.0
+"""Without a warm-up, a run's first seconds are reported separately."""
+MAX_OPENING_SHARE = 0.4
+"""The opening seconds are not reported separately if they exceed this share of the run."""
+_RECENT_SECONDS = 3
+"""The stall threshold follows the p99 of this many recent seconds."""
+_RUN_PERCENTS = (50.0, 90.0, 95.0, 99.0, 99.9, 99.99)
+
+
+class _Sums:
+    """The sums of several seconds' counts. Latencies are stored per node and operation, and merged on demand."""
+
+    def __init__(self) -> None:
+        self.latencies = defaultdict[tuple[str, OperationKind], LatencyCounts](LatencyCounts)
+        self.failed = Counter[tuple[str, OperationKind]]()
+        self.named = defaultdict[str, LatencyCounts](LatencyCounts)
+        self.named_failed = Counter[str]()
+        self.uncorrected = LatencyCounts()
+        self.redirects = LatencyCounts()
+        self.redirected = 0
+        self.failures: dict[FailureKey, int] = {}
+        self.schedule_lag_s = 0.0
+
+    def add(self, second: SecondCounts) -> None:
+        for node, sent in second.by_node.items():
+            for kind, counts in sent.items():
+                self.latencies[node, kind].add(counts.latencies)
+                self.failed[node, kind] += counts.failed
+        for name, counts in second.named.items():
+            self.named[name].add(counts.latencies)
+            self.named_failed[name] += counts.failed
+        self.uncorrected.add(second.uncorrected)
+        self.redirects.add(second.redirects)
+        self.redirected += second.redirected
+        add_counts(self.failures, second.failures)
+        self.schedule_lag_s = max(self.schedule_lag_s, second.schedule_lag_s)
+
+    def merged(self, other: _Sums) -> _Sums:
+        whole = _Sums()
+        for part in (self, other):
+            for key, counts in part.latencies.items():
+                whole.latencies[key] = LatencyCounts.merged(whole.latencies[key], counts)
+            for name, counts in part.named.items():
+                whole.named[name] = LatencyCounts.merged(whole.named[name], counts)
+            whole.named_failed.update(part.named_failed)
+            whole.failed.update(part.failed)
+            add_counts(whole.failures, part.failures)
+        whole.uncorrected = LatencyCounts.merged(self.uncorrected, other.uncorrected)
+        whole.redirects = LatencyCounts.merged(self.redirects, other.redirects)
+        whole.redirected = self.redirected + other.redirected
+        whole.schedule_lag_s = max(self.schedule_lag_s, other.schedule_lag_s)
+        return whole
+
+    def latencies_of(
+        self, kinds: Collection[OperationKind] = tuple(OperationKind), node: str | None = None
+    ) -> LatencyCounts:
+        """Return the latencies of these operations, on one node or on all."""
+        return LatencyCounts.merged(
+            *(counts for (sent_to, kind), counts in self.latencies.items() if kind in kinds and node in (None, sent_to))
+        )
+
+    def by_operation(self) -> dict[OperationKind, OperationOutcome]:
+        sent = {kind for _, kind in self.latencies}
+        return {kind: self._outcome_of_operation(kind) for kind in OperationKind if kind in sent}
+
+    def _outcome_of_operation(self, kind: OperationKind) -> OperationOutcome:
+        failed = sum(count for (_, sent), count in self.failed.items() if sent is kind)
+        return _operation_outcome(self.latencies_of((kind,)), failed)
+
+    @property
+    def requests(self) -> int:
+        return self.failed.total() + sum(counts.total for counts in self.latencies.values())
+
+    def by_node(self) -> tuple[NodeOutcome, ...]:
+        return tuple(self._outcome_of_node(node) for node in sorted({node for node, _ in self.latencies}))
+
+    def _outcome_of_node(self, node: str) -> NodeOutcome:
+        reads, writes = self.latencies_of(READ_KINDS, node), self.latencies_of(WRITE_KINDS, node)
+        reads_failed = sum(self.failed[node, kind] for kind in READ_KINDS)
+        writes_failed = sum(self.failed[node, kind] for kind in WRITE_KINDS)
+        percents = percentiles_us(LatencyCounts.merged(reads, writes), (50.0, 99.0))
+        return NodeOutcome(node, reads.total, writes.total, reads_failed, writes_failed, *percents.values())
+
+
+class RunTotals:
+    """Adds up a run's seconds, in order. The outcome is the sum of all samples except those of the warm-up."""
+
+    def __init__(self, started: float, warmup_s: float = 0.0) -> None:
+        self._started = started
+        self._warmup_s = warmup_s
+        self._opening = _Sums()
+        """The warm-up, or else the first seconds."""
+        self._rest = _Sums()
+        self._opening_ends = started + (warmup_s or OPENING_S)
+        self._opening_counted_until = started
+        self._open_loop = False
+        self._not_started = 0
+        self._stall_s = 0.0
+        self._stalled: set[int] = set()
+        self._recent_p99_us = deque[int](maxlen=_RECENT_SECONDS)
+        self.stall_threshold_s = late_write_s(None)
+        """A request that has been in flight for longer is a sign of trouble."""
+
+    @property
+    def requests(self) -> int:
+        return self._opening.requests + self._rest.requests
+
+    @property
+    def warmup_over(self) -> bool:
+        return not self._warmup_s or not self._is_in_opening(self._opening_counted_until)
+
+    def _is_in_opening(self, at: float) -> bool:
+        # seconds on the grid end a moment late; half a millisecond past the warm-up still belongs to it
+        return at < self._opening_ends - 0.0005
+
+    def add(self, second: SecondCounts) -> SecondSample:
+        """Add the next second and return its sample. A second that begins in the warm-up belongs to the warm-up."""
+        opening = self._is_in_opening(second.start)
+        (self._opening if opening else self._rest).add(second)
+        if opening:
+            self._opening_counted_until = second.end
+        self._open_loop = self._open_loop or second.rate > 0 or bool(second.uncorrected)
+        self._not_started = second.not_started
+        if not (opening and self._warmup_s):
+            self._add_stalls(second)
+        sent = second.by_operation()
+        latencies = merged_latencies(counts.latencies for counts in sent.values())
+        p50, p95, p99, greatest = nearest_ranks(latencies, (50, 95, 99, 100)) if latencies else [None] * 4
+        known = (p50, p99) if len(sent) == 1 else None
+        operations = {kind: _operation_sample(counts, known) for kind, counts in sent.items()}
+        reads = [part for kind, part in operations.items() if kind in READ_KINDS]
+        writes = [part for kind, part in operations.items() if kind in WRITE_KINDS]
+        actual = nearest_ranks(second.uncorrected, (50, 99, 100)) if second.uncorrected else [None] * 3
+        if p99 is not None:
+            self._recent_p99_us.append(p99)
+            self.stall_threshold_s = late_write_s(max(self._recent_p99_us) / 1e6)
+        causes, texts = _failures_by_cause_and_text(second.failures)
+        return SecondSample(
+            start=second.start,
+            end=second.end,
+            users=second.users,
+            reads_ok=sum(part.ok for part in reads),
+            writes_ok=sum(part.ok for part in writes),
+            failed=causes,
+            p50_us=p50,
+            p95_us=p95,
+            p99_us=p99,
+            max_us=greatest,
+            in_flight=second.in_flight,
+            oldest_in_flight_s=second.oldest_in_flight_s,
+            per_node={node: sum(part.requests for part in parts.values()) for node, parts in second.by_node.items()},
+            engine_cpu=second.engine_cpu,
+            hub_lag_s=second.hub_lag_s,
+            reads_failed=sum(part.failed for part in reads),
+            writes_failed=sum(part.failed for part in writes),
+            warmup=opening and self._warmup_s > 0,
+            uncorrected_p50_us=actual[0],
+            uncorrected_p99_us=actual[1],
+            uncorrected_max_us=actual[2],
+            not_started=second.not_started,
+            schedule_lag_s=second.schedule_lag_s,
+            rate=second.rate or None,
+            worker_cpu=second.worker_cpu,
+            reads_within=second.reads_within(),
+            latencies=latencies,
+            operations=operations,
+            worker_wait=second.worker_wait,
+            client_stall_s=second.client_stall_s,
+            stalled=tuple(second.stalled),
+            still_stalled=second.still_stalled,
+            error_texts=texts,
+            named={name: _operation_sample(counts, None) for name, counts in second.named.items()},
+        )
+
+    def _add_stalls(self, second: SecondCounts) -> None:
+        self._stall_s = max(self._stall_s, second.client_stall_s)
+        if len(self._stalled) < MAX_USERS:
+            self._stalled.update(second.stalled)
+
+    def outcome(self, ended: float, *, stopped_early: bool) -> RunOutcome:
+        """Return the totals so far; the caller adds the files."""
+        left_out = self._warmup_s > 0
+        sums = self._rest if left_out else self._opening.merged(self._rest)
+        started = self._opening_counted_until if left_out else self._started
+        reads, writes, whole = sums.latencies_of(READ_KINDS), sums.latencies_of(WRITE_KINDS), sums.latencies_of()
+        by_node = sums.by_node()
+        causes, texts = _failures_by_cause_and_text(sums.failures)
+        return RunOutcome(
+            started=started,
+            ended=max(ended, started),
+            requests=sums.requests,
+            failures=sums.failed.total(),
+            failures_by_cause=causes,
+            error_texts=texts,
+            reads_ok=reads.total,
+            writes_ok=writes.total,
+            **asdict(_percentiles(whole)),
+            read_histogram=encode(reads.histogram()),
+            write_histogram=encode(writes.histogram()),
+            per_node={node_outcome.node: node_outcome.requests for node_outcome in by_node},
+            redirected=sums.redirected,
+            files=(),
+            stopped_early=stopped_early,
+            reads_failed=sum(node_outcome.reads_failed for node_outcome in by_node),
+            writes_failed=sum(node_outcome.writes_failed for node_outcome in by_node),
+            redirect_p50_us=percentiles_us(sums.redirects, (50.0,))[50.0],
+            redirect_max_us=sums.redirects.greatest,
+            opening=self._opening_outcome(ended, left_out=left_out),
+            uncorrected=_percentiles(sums.uncorrected) if self._open_loop else None,
+            not_started=self._not_started,
+            schedule_lag_s=sums.schedule_lag_s,
+            by_node=by_node,
+            client_stall_s=round(self._stall_s, 6),
+            stalled_users=len(self._stalled),
+            operations=sums.by_operation(),
+            named={name: _operation_outcome(sums.named[name], sums.named_failed[name]) for name in sorted(sums.named)},
+        )
+
+    def _opening_outcome(self, ended: float, *, left_out: bool) -> OpeningSeconds | None:
+        seconds, rest_s = self._opening_counted_until - self._started, ended - self._opening_counted_until
+        if seconds <= 0 or rest_s <= 0 or (not left_out and seconds > MAX_OPENING_SHARE * (seconds + rest_s)):
+            return None
+        first, rest = self._opening.latencies_of(), self._rest.latencies_of()
+        first_percents, rest_percents = (percentiles_us(counts, (50.0, 99.0)) for counts in (first, rest))
+        return OpeningSeconds(
+            seconds=seconds,
+            ok=first.total,
+            failures=self._opening.failed.total(),
+            p50_us=first_percents[50.0],
+            p99_us=first_percents[99.0],
+            max_us=first.greatest,
+            left_out=left_out,
+            rest_rps=rest.total / rest_s,
+            rest_p50_us=rest_percents[50.0],
+            rest_p99_us=rest_percents[99.0],
+        )
+
+
+def _operation_outcome(counts: LatencyCounts, failed: int) -> OperationOutcome:
+    p50, p95, p99, p999 = percentiles_us(counts, (50.0, 95.0, 99.0, 99.9)).values()
+    return OperationOutcome(counts.total, failed, p50, p95, p99, p999, counts.greatest, encode(counts.histogram()))
+
+
+def _operation_sample(counts: OperationCounts, known: tuple[int | None, int | None] | None) -> OperationSample:
+    """Return the sample of one operation. ``known`` is its p50 and p99, if at hand, to save sorting on the load's
+    thread."""
+    latencies = counts.latencies
+    p50, p99 = known or (nearest_ranks(latencies, (50, 99)) if latencies else (None, None))
+    return OperationSample(sum(latencies.values()), counts.failed, p50, p99, latencies)
+
+
+def _failures_by_cause_and_text(failures: Mapping[FailureKey, int]) -> tuple[dict[Cause, int], dict[str, int]]:
+    causes: dict[Cause, int] = {}
+    texts: dict[str, int] = {}
+    for (_, cause, text), count in failures.items():
+        add_counts(causes, {cause: count})
+        add_counts(texts, {text: count})
+    return causes, texts
+
+
+def _percentiles(counts: LatencyCounts) -> UncorrectedLatencies:
+    p50, p90, p95, p99, p999, p9999 = percentiles_us(counts, _RUN_PERCENTS).values()
+    return UncorrectedLatencies(p50, p90, p95, p99, p999, p9999, counts.greatest, encode(counts.histogram()))

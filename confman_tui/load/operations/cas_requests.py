@@ -1,0 +1,121 @@
+"""Increments counters by compare-and-swap. `confman_tui.checks.counters` checks the result.
+
+Like a Kubernetes API server, a process swaps against the state that it saw last, without reading first. It reads only
+after a conflict whose response does not say what the key holds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from typing import NamedTuple
+
+from confman_tui.checks.counters import counter_text, parse_count
+from confman_tui.history.operation import Kind
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.load.operations.reads_and_writes import Mutation, WriteMaker
+from confman_tui.load.run_model import RunPlan
+from confman_tui.settings.workload import OperationKind
+from confman_tui.systems import SYSTEMS
+from confman_tui.systems.cas import MALFORMED, Swaps, Versioned
+from confman_tui.systems.interface import Meaning, Outcome, Request
+from confman_tui.workloads.keyspace import KeySpace, key_chooser
+
+
+class _CounterState(NamedTuple):
+    revision: int
+    value: int
+
+    @classmethod
+    def of(cls, found: Versioned) -> _CounterState:
+        return cls(found.revision, parse_count(found.value)) if found.revision else _ABSENT
+
+
+_ABSENT = _CounterState(0, 0)
+_StateCallback = Callable[[_CounterState | None], None]
+"""Receives a counter's state from a response, or None if the counter has changed and must be read."""
+
+
+class CasRequests:
+    """Builds the compare-and-swap requests of one process. Counters start absent, which counts as 0."""
+
+    def __init__(self, plan: RunPlan, keys: KeySpace, writes: WriteMaker) -> None:
+        system = SYSTEMS[plan.access.system]
+        assert isinstance(system, Swaps)
+        self._system: Swaps = system
+        self._read = system.read
+        self._keys = keys
+        self._payload = writes.payload
+        self._choose = key_chooser(keys.count, plan.workload.distribution)
+        self._cached_states: dict[int, _CounterState | None] = {}
+
+    def next(self) -> tuple[OperationKind, _Increment | _CounterRead]:
+        """Return a request that increments a counter, or that reads the counter if its state is unknown."""
+        number = self._choose()
+        namespace, key = self._keys.namespaces.counters, self._keys.name(number)
+        seen = self._cached_states.get(number, _ABSENT)
+        on_state = partial(self._update_cache, number, seen)
+        if seen is None:
+            return OperationKind.GET, _CounterRead(self._read(namespace, key).request, self._system, on_state)
+        value = counter_text(seen.value + 1, self._payload(b"").decode())
+        request = self._system.swap(namespace, key, seen.revision, value)
+        return OperationKind.CAS, _Increment(namespace, key, request, seen.value, self._system, on_state)
+
+    def _update_cache(self, number: int, assumed: _CounterState | None, found: _CounterState | None) -> None:
+        """Cache a counter's state. Responses can arrive out of order, so an older state replaces only the ``assumed``
+        state that it has refuted."""
+        cached = self._cached_states.get(number, _ABSENT)
+        if cached is None or cached == assumed or (found is not None and found.revision > cached.revision):
+            self._cached_states[number] = found
+
+
+class _Increment(Mutation):
+    """A compare-and-swap whose `Operation.value` is the count it writes. A conflict is a successful request."""
+
+    kind = Kind.CAS
+
+    def __init__(
+        self, namespace: str, key: str, request: Request, expected: int, system: Swaps, on_state: _StateCallback
+    ) -> None:
+        super().__init__(namespace, key, request, expected + 1)
+        self.revision = expected
+        self._system = system
+        self._on_state = on_state
+
+    def is_in(self, body: bytes | None) -> bool:
+        try:
+            swapped, current = self._system.swap_result(body or b"")
+            if current is None:
+                self._on_state(None)
+            else:
+                self._on_state(_CounterState(current.revision, self.digest) if swapped else _CounterState.of(current))
+        except MALFORMED:
+            return False
+        self.outcome = WriteOutcome.ACKNOWLEDGED if swapped else WriteOutcome.CONFLICT
+        return True
+
+    def expects(self, outcome: Outcome, body: bytes) -> bool:
+        if outcome.meaning is Meaning.CONFLICT:
+            self._on_state(None)
+            self.outcome = WriteOutcome.CONFLICT
+            return True
+        return self.is_in(body) and self.outcome is WriteOutcome.CONFLICT
+
+
+class _CounterRead:
+    def __init__(self, request: Request, system: Swaps, on_state: _StateCallback) -> None:
+        self.request = request
+        self._system = system
+        self._on_state = on_state
+
+    def is_in(self, body: bytes | None) -> bool:
+        try:
+            self._on_state(_CounterState.of(self._system.versioned(body or b"")))
+        except MALFORMED:
+            return False
+        return True
+
+    def expects(self, outcome: Outcome, body: bytes) -> bool:
+        if missing := outcome.meaning is Meaning.MISSING:
+            self._on_state(_ABSENT)
+        return missing

@@ -1,0 +1,109 @@
+"""Builds the requests on a workload's own keys: get, overwrite, delete and list."""
+
+from __future__ import annotations
+
+from confman_tui.history.operation import NO_VALUE, Kind
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.load.operations.reads_and_writes import Mutation, WriteMaker
+from confman_tui.load.run_model import RunPlan
+from confman_tui.settings.workload import OperationKind
+from confman_tui.systems import SYSTEMS
+from confman_tui.systems.interface import Entry, Listing, Meaning, Outcome, Read, Request, System, Writer
+from confman_tui.workloads.keyspace import KeySpace, key_chooser
+
+
+class KeyRequests:
+    """Builds one process's key requests. A missing key is a failure unless the workload deletes keys."""
+
+    def __init__(self, plan: RunPlan, keys: KeySpace, writes: WriteMaker) -> None:
+        self._system = SYSTEMS[plan.access.system]
+        self._consistency = plan.access.consistency
+        self._keys = keys
+        self._writes = writes
+        self._choose = key_chooser(keys.count, plan.workload.distribution)
+        self._workload_deletes = OperationKind.DELETE in plan.workload.mix
+        self._writers = {namespace: self._system.writer(namespace, "") for namespace in keys.namespaces}
+
+    def get(self) -> Read | _OptionalRead:
+        read = self._system.read(*self._keys.key(self._choose()), consistency=self._consistency)
+        return _OptionalRead(read) if self._workload_deletes else read
+
+    def overwrite(self) -> Mutation:
+        """Return a write of a unique value, so that verification can tell which write a key holds."""
+        namespace, key = self._keys.key(self._choose())
+        return _Overwrite(namespace, key, self._writers[namespace], *self._writes.next_value())
+
+    def delete(self) -> Mutation:
+        return _Delete(self._system, *self._keys.key(self._choose()))
+
+    def list(self) -> _ListRequest:
+        keys = self._keys
+        counts = range(0 if self._workload_deletes else keys.listed, keys.listed + 1)
+        return _ListRequest(self._system.entries(keys.namespaces.listed), keys, counts)
+
+
+class _OptionalRead:
+    """A read of a key that may have been deleted."""
+
+    def __init__(self, read: Read) -> None:
+        self.request = read.request
+        self._read = read
+
+    def is_in(self, body: bytes | None) -> bool:
+        try:
+            return self._read.is_in(body) or self._read.value(body or b"") is None
+        except ValueError:
+            return False
+
+    def expects(self, outcome: Outcome, body: bytes) -> bool:
+        return outcome.meaning is Meaning.MISSING
+
+
+class _Overwrite(Mutation):
+    kind = Kind.OVERWRITE
+
+    def __init__(self, namespace: str, key: str, writer: Writer, value: bytes, digest: int) -> None:
+        path, body, self._confirmation = writer(key, value)
+        self._writer = writer
+        super().__init__(namespace, key, Request(writer.method, path, body, writer.headers), digest)
+
+    def is_in(self, body: bytes | None) -> bool:
+        return self._writer.is_done(body, self._confirmation)
+
+
+class _Delete(Mutation):
+    kind = Kind.DELETE
+
+    def __init__(self, system: System, namespace: str, key: str) -> None:
+        super().__init__(namespace, key, system.delete(namespace, key), NO_VALUE)
+        self._confirms = getattr(system, "is_deleted", None)
+
+    def is_in(self, body: bytes | None) -> bool:
+        return self._confirms is None or self._confirms(body or b"")
+
+    def expects(self, outcome: Outcome, body: bytes) -> bool:
+        if outcome.meaning is Meaning.MISSING:
+            # Nothing was replicated, so it proves neither that the key is gone nor that the cluster accepts writes.
+            self.outcome = WriteOutcome.NOT_SENT
+        return outcome.meaning in (Meaning.DONE, Meaning.MISSING)
+
+
+class _ListRequest:
+    """A list request whose response must hold a plausible number of this run's keys."""
+
+    def __init__(self, listing: Listing[Entry], keys: KeySpace, counts: range) -> None:
+        assert listing.request is not None
+        self.request = listing.request
+        self._listing = listing
+        self._token = keys.token
+        self._plausible_counts = counts
+
+    def is_in(self, body: bytes | None) -> bool:
+        try:
+            entries = (*self._listing.feed(body or b""), *self._listing.end())
+        except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+            return False
+        return sum(self._token in entry.key for entry in entries) in self._plausible_counts
+
+    def expects(self, outcome: Outcome, body: bytes) -> bool:
+        return outcome.meaning is Meaning.MISSING and 0 in self._plausible_counts

@@ -1,0 +1,58 @@
+"""Chooses a user's next request according to the workload's mix."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Callable, Mapping, Sequence
+from typing import Protocol
+
+from confman_tui.load.operations.cas_requests import CasRequests
+from confman_tui.load.operations.key_requests import KeyRequests
+from confman_tui.load.operations.reads_and_writes import WriteMaker
+from confman_tui.load.run_model import RunPlan
+from confman_tui.settings.workload import OperationKind
+from confman_tui.systems.interface import Read, Request
+from confman_tui.workloads.keyspace import weighted
+
+
+class PreparedRequest(Protocol):
+    """An operation's encoded request, together with the check of its response.
+
+    If a status other than 200 can be a success, such as 404 for a deleted key, it also has a method ``expects(outcome,
+    body) -> bool``.
+    """
+
+    @property
+    def request(self) -> Request: ...
+
+    def is_in(self, body: bytes | None) -> bool:
+        """Return whether the body of a 200 response holds the expected result."""
+
+
+RequestFactory = Callable[[], tuple[OperationKind, PreparedRequest]]
+"""Returns the next request, and the operation that it is counted under."""
+
+
+def request_factories(plan: RunPlan, reads: Sequence[Read], writes: WriteMaker) -> dict[OperationKind, RequestFactory]:
+    get, put = OperationKind.GET, OperationKind.PUT
+    makers: dict[OperationKind, RequestFactory] = {
+        get: lambda: (get, reads[int(random.random() * len(reads))]),
+        put: lambda: (put, writes.next()),
+    }
+    if plan.key_space is not None:
+        keys = KeyRequests(plan, plan.key_space, writes)
+        makers[get] = lambda: (get, keys.get())
+        makers[OperationKind.OVERWRITE] = lambda: (OperationKind.OVERWRITE, keys.overwrite())
+        makers[OperationKind.DELETE] = lambda: (OperationKind.DELETE, keys.delete())
+        makers[OperationKind.LIST] = lambda: (OperationKind.LIST, keys.list())
+        if OperationKind.CAS in plan.workload.mix:
+            makers[OperationKind.CAS] = CasRequests(plan, plan.key_space, writes).next
+    return makers
+
+
+def weighted_mix(makers: Mapping[OperationKind, RequestFactory], mix: Mapping[OperationKind, float]) -> RequestFactory:
+    chosen = [makers[kind] for kind in mix]
+    if len(chosen) == 1:
+        return chosen[0]
+    draw = weighted(chosen, mix.values())
+    return lambda: draw()()

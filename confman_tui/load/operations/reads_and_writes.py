@@ -1,0 +1,124 @@
+"""Builds the reads of seeded keys and the writes of new keys."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Iterable
+from functools import partial
+
+from confman_tui.history.operation import Kind
+from confman_tui.history.write_outcome import WriteOutcome, bytes_digest
+from confman_tui.load.operations.payloads import payload_factory
+from confman_tui.load.run_model import RunPlan
+from confman_tui.settings.payload_kinds import PayloadKind
+from confman_tui.systems import SYSTEMS
+from confman_tui.systems.interface import KnownValue, Read, Request, Writer
+from confman_tui.workloads.data.seeded_values import seeded_value
+from confman_tui.workloads.keyspace import weighted
+
+_MAX_TOTAL_COMPARED_BYTES = 32 * 1024 * 1024
+"""The memory for expected values. Beyond it, only the beginning and the length of each value are compared."""
+_MIN_COMPARED_BYTES = 64
+_TOKEN_DIGITS = 5
+
+_next_token = random.SystemRandom().randrange(16**_TOKEN_DIGITS)
+
+
+def seeded_key_reads(plan: RunPlan) -> tuple[Read, ...]:
+    system, size = SYSTEMS[plan.access.system], plan.seeded_bytes
+    compared = max(_MIN_COMPARED_BYTES, _MAX_TOTAL_COMPARED_BYTES // max(len(plan.keys), 1))
+    return tuple(
+        system.read(
+            *(namespace, key, KnownValue(size, partial(seeded_value, namespace, key)) if size else None),
+            compared=compared,
+            consistency=plan.access.consistency,
+        )
+        for namespace, key in plan.keys
+    )
+
+
+def new_key_token(keys: Iterable[tuple[str, str]]) -> str:
+    """Return five hex digits that no other run of this process uses and no seeded key begins with."""
+    global _next_token
+    seeded = {key[4 : 4 + _TOKEN_DIGITS] for _namespace, key in keys}
+    while True:
+        _next_token = (_next_token + 1) % 16**_TOKEN_DIGITS
+        token = f"{_next_token:0{_TOKEN_DIGITS}x}"
+        if token not in seeded:
+            return token
+
+
+class Mutation:
+    """A request that changes a key, with the fields of its `Operation` in the history."""
+
+    kind: Kind
+    outcome = WriteOutcome.ACKNOWLEDGED
+    """The outcome unless the request fails. Checking the response may change it."""
+    revision = 0
+    started = 0.0
+    """When the request was first sent; set by the user."""
+
+    def __init__(self, namespace: str, key: str, request: Request, digest: int) -> None:
+        self.namespace = namespace
+        self.key = key
+        self.request = request
+        self.digest = digest
+
+    def is_in(self, body: bytes | None) -> bool:
+        """Return whether the body of a 200 response confirms the change."""
+        raise NotImplementedError
+
+
+class Write(Mutation):
+    """A put: a new key and its value."""
+
+    kind = Kind.PUT
+
+    def __init__(self, namespace: str, unique: str, writer: Writer, value: bytes, digest: int) -> None:
+        """``value`` is already encoded for the system."""
+        path, body, self._confirmation = writer(unique, value)
+        self._writer = writer
+        super().__init__(namespace, f"key-{unique}", Request(writer.method, path, body, writer.headers), digest)
+
+    def is_in(self, body: bytes | None) -> bool:
+        return self._writer.is_done(body, self._confirmation)
+
+
+class WriteMaker:
+    """Builds writes to keys that were never used before."""
+
+    def __init__(self, plan: RunPlan, *, digests: bool) -> None:
+        """``digests``: whether the writes are recorded in a ledger, which needs their digests."""
+        system = SYSTEMS[plan.access.system]
+        self._writers = tuple((name, system.writer(name, "key-")) for name in plan.namespaces)
+        self._token = new_key_token(plan.keys)
+        self._sequence = 0
+        sizes = plan.workload.sizes(plan.payload_bytes)
+        makers = [payload_factory(plan.payload_kind, size) for size in sizes]
+        draw = weighted(makers, sizes.values())
+        self.payload = makers[0] if len(makers) == 1 else lambda digits: draw()(digits)
+        """Makes a value of one of the workload's sizes."""
+        self._encoded = system.encoded
+        self._computes_digests = digests
+        self._constant_value = (
+            self._make_value(b"") if plan.payload_kind is PayloadKind.SAME and len(sizes) == 1 else None
+        )
+
+    def set_key_token(self, token: str) -> None:
+        self._token = token
+
+    def next(self) -> Write:
+        number = self._sequence
+        self._sequence = number + 1
+        unique = f"{self._token}{number:07x}"
+        namespace, writer = self._writers[number % len(self._writers)]
+        return Write(namespace, unique, writer, *(self._constant_value or self._make_value(unique.encode())))
+
+    def next_value(self) -> tuple[bytes, int]:
+        """Return an encoded value that no other write has, and its digest."""
+        self._sequence += 1
+        return self._make_value(f"{self._token}{self._sequence:07x}".encode())
+
+    def _make_value(self, digits: bytes) -> tuple[bytes, int]:
+        value = self.payload(digits)
+        return self._encoded(value), bytes_digest(value) if self._computes_digests else 0

@@ -1,0 +1,144 @@
+"""Sends a user's requests on gevent, by the rules of `confman_tui.clients.policy`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from math import inf
+from time import perf_counter, time
+from typing import NamedTuple
+
+import gevent
+
+from confman_tui.clients.policy import Login, LoginRefusal, NextAction, RequestPolicy
+from confman_tui.load.context import RunContext
+from confman_tui.load.operations.mix import PreparedRequest
+from confman_tui.load.routing import NO_RESPONSE_CAUSES
+from confman_tui.load.run_model import Cause
+from confman_tui.load.transport import failures
+from confman_tui.load.transport.client_pool import RequestClient
+from confman_tui.load.transport.failures import RequestFailure
+from confman_tui.load.transport.http_client import RawResponse
+from confman_tui.load.transport.locust_response import LocustResponse
+from confman_tui.load.transport.node_socket import ClientOptions
+from confman_tui.systems.interface import GRPC, Meaning, Request
+
+
+class Redirect(NamedTuple):
+    """The redirect that a request followed."""
+
+    node: str
+    took_us: int
+    start_time: float
+    """When the request began, in seconds since the epoch."""
+    url: str
+
+
+class UserRequestSender:
+    """Sends one user's requests, one at a time, with redirects and logins. Attributes describe the latest request."""
+
+    response: LocustResponse
+    prepared: PreparedRequest
+
+    def __init__(
+        self,
+        shared: RunContext,
+        options: ClientOptions,
+        check_body: Callable[[bytes], bool] | None = None,
+        client: RequestClient | None = None,
+    ) -> None:
+        """``check_body`` checks the body of each 200 instead of `PreparedRequest.is_in`. ``client`` defaults to a new
+        one."""
+        self._context = shared
+        self._credentials = shared.credentials
+        self._grpc = shared.plan.access.protocol == GRPC
+        self._timeout_s = options.timeout_s
+        self._200_means_done = not shared.credentials.system.facts.is_plugin
+        self._check_body = check_body
+        self._client = client or shared.make_client(options)
+        self.close = self._client.close
+        self._raw_response: RawResponse | None = None
+        self.node = ""
+        self.redirect: Redirect | None = None
+        self.redirect_us: int | None = None
+        """How long it took until the request was redirected; None when it was not."""
+        self.body_bytes = 0
+
+    def send(self, node: str, prepared: PreparedRequest, limit_s: float = inf) -> RequestFailure | None:
+        """Send a request, and return its failure or None. ``limit_s`` can shorten the timeout."""
+        self.node, self.prepared, self.redirect, self.redirect_us = node, prepared, None, None
+        try:
+            failure = self._send_until_final(prepared, limit_s if limit_s < self._timeout_s else self._timeout_s)
+        except Exception as error:
+            failure = failures.failure_from_error(error)
+        finally:
+            response = self._raw_response
+            self.body_bytes = 0 if response is None else len(response.content)
+            self.response = LocustResponse(self.node, prepared.request, self._credentials.headers, response)
+        self.response.error = failure
+        return failure
+
+    def _send_until_final(self, prepared: PreparedRequest, timeout_s: float) -> RequestFailure | None:
+        shared, credentials, begun = self._context, self._credentials, perf_counter()
+        deadline = begun + timeout_s
+        call = None
+        while True:
+            sent, self._raw_response = credentials.headers, None
+            response = self._raw_response = self._client.send_request(self.node, prepared.request, sent, deadline)
+            status, body = response.status_code, response.content
+            if response.fields.get(b"content-encoding") not in (None, b"", b"identity"):
+                return RequestFailure(Cause.WRONG_ANSWER, "compressed, which was not asked for")
+            if status == 200 and self._200_means_done:
+                return None if (self._check_body or prepared.is_in)(body) else RequestFailure(Cause.WRONG_ANSWER)
+            call = call or RequestPolicy(self.node, credentials, shared.redirect_target)
+            location = response.header(b"location")
+            match call.next_action(sent, status, location, body):
+                case NextAction.FOLLOW:
+                    took_s, url = perf_counter() - begun, self.node + prepared.request.path
+                    self.node, self.redirect_us = call.node, int(took_s * 1_000_000)
+                    self.redirect = Redirect(call.node, self.redirect_us, time() - took_s, url)
+                case NextAction.LOG_IN:
+                    if refusal := self._log_in(sent, deadline):
+                        return failures.failure_from_response(
+                            refusal.status, refusal.outcome, shared.short_name(self.node), grpc=self._grpc
+                        )
+                case NextAction.REDIRECTED_AGAIN:
+                    return RequestFailure(Cause.REDIRECTED_AGAIN)
+                case NextAction.REDIRECTED_AWAY:
+                    return failures.failure_from_redirect(status, location)
+                case NextAction.FINISH:
+                    outcome = credentials.system.outcome(status, body)
+                    if outcome.meaning is Meaning.DONE and not self._200_means_done:
+                        return (
+                            None if (self._check_body or prepared.is_in)(body) else RequestFailure(Cause.WRONG_ANSWER)
+                        )
+                    if (expects := getattr(prepared, "expects", None)) and expects(outcome, body):
+                        return None
+                    return failures.failure_from_response(
+                        status, outcome, shared.short_name(self.node), grpc=self._grpc
+                    )
+
+    def _log_in(self, sent: Mapping[str, str], deadline: float) -> LoginRefusal | None:
+        with gevent.Timeout(max(0.0, deadline - perf_counter()), TimeoutError), self._context.login_lock:
+            login = self._credentials.plan_login(sent)
+            if not isinstance(login, Login):
+                return login
+            gevent.sleep(login.delay_s)
+            response = self._client.send_request(self.node, login.request, self._credentials.anonymous, deadline)
+            return self._credentials.finish_login(response.status_code, response.content)
+
+
+class _PingRequest(NamedTuple):
+    request: Request
+
+    def is_in(self, body: bytes | None) -> bool:
+        return True
+
+
+def ping(shared: RunContext, options: ClientOptions, node: str) -> bool:
+    """Return whether a node responds at all, on a new connection."""
+    exchange = UserRequestSender(shared, options)
+    try:
+        failure = exchange.send(node, _PingRequest(shared.credentials.system.status_request))
+    finally:
+        exchange.close()
+    return failure is None or failure.cause not in NO_RESPONSE_CAUSES

@@ -1,0 +1,127 @@
+"""Classifies client errors and error responses by cause (refused, reset, timeout …).
+
+Error texts hold no key and no path, so that equal failures share one row in every table and file. The only address in a
+text is the target of a redirect that was not followed.
+"""
+
+from __future__ import annotations
+
+import errno
+import socket
+import ssl
+
+import gevent
+from geventhttpclient.response import HTTPConnectionClosed, HTTPParseError
+
+from confman_tui.clients.grpc.errors import GrpcError, MalformedError, NotProcessedError, TooLargeError
+from confman_tui.clients.redirects import format_location
+from confman_tui.core.local_limits import LocalLimit, local_limit_of
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.load.run_model import CAUSE_TEXT, LOCAL_CAUSES, Cause
+from confman_tui.load.transport.http_client import ResponseTooLarge
+from confman_tui.systems.interface import Meaning, Outcome
+
+_RESET_ERRNOS = (errno.ECONNRESET, errno.EPIPE, errno.ECONNABORTED, errno.ENOTCONN, errno.ESHUTDOWN)
+_CAUSE_BY_MEANING = {Meaning.NO_LEADER: Cause.NO_LEADER, Meaning.NOT_REPLICATED: Cause.NOT_REPLICATED}
+_CAUSES_WITH_DETAIL = (Cause.OTHER, Cause.ERROR_STATUS, Cause.THIS_MACHINE, *_CAUSE_BY_MEANING.values())
+"""Causes for which each distinct error text gets its own row."""
+
+
+class RequestFailure(Exception):
+    """One failed request, in the form Locust's statistics receive: its ``repr`` is the row's text."""
+
+    __slots__ = ("cause", "did_not_happen", "rejected", "text")
+
+    def __init__(self, cause: Cause, detail: str = "", *, did_not_happen: bool = False, rejected: bool = False) -> None:
+        super().__init__(cause, detail)
+        self.cause = cause
+        self.text = f"{CAUSE_TEXT[cause]}: {detail}" if detail else CAUSE_TEXT[cause]
+        """The text under which this error is counted: the cause and, where known, the detail."""
+        if cause is Cause.ERROR_STATUS:
+            self.text = detail
+        self.did_not_happen = did_not_happen
+        """True when the request was certainly not carried out."""
+        self.rejected = rejected
+        """True when the request itself was wrong, such as too large."""
+
+    def __repr__(self) -> str:
+        return self.text if self.cause in _CAUSES_WITH_DETAIL else CAUSE_TEXT[self.cause]
+
+    __str__ = __repr__
+
+    @property
+    def write_outcome(self) -> WriteOutcome:
+        if not self.did_not_happen:
+            return WriteOutcome.UNKNOWN
+        return WriteOutcome.NOT_SENT if self.cause in LOCAL_CAUSES else WriteOutcome.REFUSED
+
+
+def failure_from_redirect(status: int, location: str) -> RequestFailure:
+    return RequestFailure(Cause.REDIRECTED_AWAY, f"{status} to {format_location(location)}")
+
+
+def failure_from_response(status: int, outcome: Outcome, node: str, *, grpc: bool = False) -> RequestFailure:
+    """Return the failure for a response other than 200 from the node with the short name ``node``.
+
+    With ``grpc``, the status is only the HTTP equivalent of a gRPC code.
+    """
+    meaning, not_done, text = outcome
+    if meaning in _CAUSE_BY_MEANING:
+        failure = RequestFailure(_CAUSE_BY_MEANING[meaning], did_not_happen=not_done)
+        if status == 503 and not grpc:
+            failure.text = f"503 {failure.text}"  # as files have always had it
+        return failure
+    detail = f"{status} from {node}: {text}" if text else f"{status} from {node}"
+    return RequestFailure(
+        Cause.ERROR_STATUS, detail, did_not_happen=not_done, rejected=not_done and meaning is Meaning.REJECTED
+    )
+
+
+def _failure_from_grpc_error(error: GrpcError) -> RequestFailure:
+    if isinstance(error, NotProcessedError):
+        failure = failure_from_error(error.__cause__) if error.__cause__ else RequestFailure(Cause.RESET, str(error))
+        failure.did_not_happen = True
+        return failure
+    cause = {TooLargeError: Cause.TOO_LARGE, MalformedError: Cause.OTHER}.get(type(error), Cause.RESET)
+    return RequestFailure(cause, str(error))
+
+
+def failure_from_error(error: BaseException) -> RequestFailure:
+    if isinstance(error, RequestFailure):
+        return error
+    if isinstance(error, GrpcError):
+        return _failure_from_grpc_error(error)
+    limit = local_limit_of(error)
+    if limit is LocalLimit.FILES:
+        return RequestFailure(Cause.OUT_OF_FILES, did_not_happen=True)
+    if limit is not None:
+        # memory can also run out while the response is read
+        return RequestFailure(Cause.THIS_MACHINE, limit, did_not_happen=limit is not LocalLimit.MEMORY)
+    if isinstance(error, ConnectionRefusedError):
+        return RequestFailure(Cause.REFUSED, did_not_happen=True)
+    if isinstance(error, TimeoutError | gevent.Timeout):
+        return RequestFailure(Cause.TIMEOUT)
+    if isinstance(error, ResponseTooLarge):
+        return RequestFailure(Cause.TOO_LARGE, str(error))
+    if isinstance(error, HTTPConnectionClosed):
+        return RequestFailure(Cause.RESET, "closed without an answer")
+    if isinstance(error, HTTPParseError):
+        # a premature end comes with a message only; a parse error also has the parser's error number
+        if len(error.args) < 2:
+            return RequestFailure(Cause.RESET, "answer cut short")
+        return RequestFailure(Cause.OTHER, "malformed answer")
+    if isinstance(error, socket.gaierror):
+        return RequestFailure(Cause.OTHER, "host name does not resolve", did_not_happen=True)
+    if isinstance(error, ssl.SSLCertVerificationError):
+        return RequestFailure(Cause.OTHER, "TLS certificate not trusted", did_not_happen=True)
+    if isinstance(error, ssl.SSLEOFError | ssl.SSLZeroReturnError):
+        return RequestFailure(Cause.RESET)
+    if isinstance(error, ssl.SSLError):
+        return RequestFailure(Cause.OTHER, "TLS error")
+    if isinstance(error, OSError):
+        if error.errno in _RESET_ERRNOS:
+            return RequestFailure(Cause.RESET)
+        return RequestFailure(Cause.OTHER, errno.errorcode.get(error.errno or 0, type(error).__name__))
+    if isinstance(error, gevent.GreenletExit):
+        return RequestFailure(Cause.OTHER, "cut off at the end of the run")
+    return RequestFailure(Cause.OTHER, type(error).__name__)

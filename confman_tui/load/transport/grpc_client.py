@@ -1,0 +1,95 @@
+"""The gRPC client of one user: a persistent connection to each node, each request sent once."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import replace
+from time import perf_counter
+
+from confman_tui.clients.grpc.errors import GrpcError, NotProcessedError
+from confman_tui.clients.grpc.framing import Channel
+from confman_tui.clients.grpc.gateway import Route
+from confman_tui.clients.tls import http2_context
+from confman_tui.load.transport.http_client import RawResponse
+from confman_tui.load.transport.node_socket import ClientOptions, NodeSocket
+from confman_tui.systems.interface import Request
+
+_MAX_CACHED_ROUTES = 64
+_DRAIN_S = 0.1
+
+
+class _GrpcConnection(NodeSocket):
+    def __init__(self, node: str, options: ClientOptions) -> None:
+        super().__init__(node, options)
+        self._max_body_bytes = options.max_body_bytes
+        self._channel = Channel(self._max_body_bytes)
+        self._routes: dict[tuple[str, int, int], tuple[Route, object]] = {}
+        """Routes by path and by the ids of the header mappings, which are referenced so that their ids aren't
+        reused."""
+
+    def send_request(self, request: Request, identity: Mapping[str, str], deadline: float) -> RawResponse:
+        _, path, body, headers = request
+        route, _ = self._routes.get((path, id(identity), id(headers))) or self._add_route(path, identity, headers)
+        message = route.encode(body or b"{}")
+        try:
+            if self.socket is None or self.is_readable():
+                self._ensure_ready(deadline)
+            channel = self._channel
+            self.send(channel.start(route.headers, message), deadline)
+            while channel.status is None:
+                if reply := channel.receive(self.receive(deadline)):
+                    self.send(reply, deadline)
+            response = RawResponse(*route.response(channel), channel.headers)
+        except BaseException:
+            self.close()
+            raise
+        if not channel.reusable:
+            self.close()
+        return response
+
+    def _ensure_ready(self, deadline: float) -> None:
+        """Process what arrived while the connection was idle, and replace it if it takes no more calls."""
+        if self.socket is not None:
+            with suppress(OSError, GrpcError):
+                while self.is_readable():
+                    # a short wait: under TLS, what has arrived need not be data
+                    self._process_incoming(min(deadline, perf_counter() + _DRAIN_S))
+                if self._channel.reusable:
+                    return
+        try:
+            self.open()
+            self._channel = Channel(self._max_body_bytes)
+            self.send(self._channel.preface(), deadline)
+            while not self._channel.ready:
+                self._process_incoming(deadline)
+        except (OSError, GrpcError) as error:
+            raise NotProcessedError("no connection") from error
+
+    def _process_incoming(self, deadline: float) -> None:
+        if reply := self._channel.receive(self.receive(deadline)):
+            self.send(reply, deadline)
+
+    def _add_route(self, path: str, identity: Mapping[str, str], headers: Mapping[str, str]) -> tuple[Route, object]:
+        if len(self._routes) >= _MAX_CACHED_ROUTES:
+            self._routes.clear()
+        route = Route(self.secure, self.host, path, {**identity, **headers}.items())
+        return self._routes.setdefault((path, id(identity), id(headers)), (route, (identity, headers)))
+
+
+class GrpcClient:
+    """Sends one user's requests over gRPC, one at a time."""
+
+    def __init__(self, options: ClientOptions) -> None:
+        self._options = replace(options, tls=lambda: http2_context(options.tls()))
+        self._connections: dict[str, _GrpcConnection] = {}
+
+    def send_request(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> RawResponse:
+        connection = self._connections.get(node)
+        if connection is None:
+            connection = self._connections[node] = _GrpcConnection(node, self._options)
+        return connection.send_request(request, identity, deadline)
+
+    def close(self) -> None:
+        for connection in self._connections.values():
+            connection.close()

@@ -1,0 +1,64 @@
+"""The ``response`` of Locust's request event. Only what a listener reads is computed."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import cached_property
+from typing import TYPE_CHECKING, Any
+
+from geventhttpclient.header import Headers
+
+from confman_tui.load.transport.http_client import RawResponse
+from confman_tui.systems.interface import Request
+
+if TYPE_CHECKING:
+    FastResponse = object  # its annotations allow neither lazy attributes nor a missing body
+else:
+    from locust.contrib.fasthttp import FastResponse
+
+
+class LocustResponse(FastResponse):
+    """A `FastResponse` over our own client's response. Without a response, the status is 0 and there is no content."""
+
+    status_code = 0
+    content: bytes | None = None
+    error: BaseException | None = None
+    """What ``raise_for_status`` raises."""
+    elapsed = None
+    history = ()
+
+    def __init__(
+        self, node: str, request: Request, identity: Mapping[str, str], raw_response: RawResponse | None
+    ) -> None:
+        self._request_parts = node, request, identity
+        self._raw_response = raw_response
+        if raw_response is not None:
+            self.status_code = raw_response.status_code
+            self.content = raw_response.content
+
+    @cached_property
+    def headers(self) -> Any:
+        return None if self._raw_response is None else Headers(self._raw_response.headers())
+
+    @cached_property
+    def request(self) -> Any:
+        from locust.contrib.fasthttp import FastRequest
+
+        node, (method, path, body, headers), identity = self._request_parts
+        return FastRequest(node + path, method, Headers({**identity, **headers}), body)
+
+    @property
+    def ok(self) -> bool:
+        return 0 < self.status_code < 400
+
+    def __len__(self) -> int:
+        return len(self.content or b"")
+
+    def __bool__(self) -> bool:
+        return self._raw_response is not None
+
+    def read(self, n: int | None = None) -> bytes:
+        return (self.content or b"")[:n]
+
+    def release(self) -> None:
+        """Do nothing: the body has already been read."""

@@ -1,0 +1,168 @@
+"""Decides which workers may join the master, and which of their messages are accepted.
+
+A worker that sends an invalid message is dropped and reported once, and the run goes on with the others.
+"""
+
+from __future__ import annotations
+
+import logging
+from typing import Any
+
+from locust.runners import STATE_RUNNING, STATE_SPAWNING
+
+from confman_tui.core.clock import now
+from confman_tui.load.workers.master_side.worker_record import MasterInterface, WorkerRecord
+from confman_tui.load.workers.protocol import messages
+from confman_tui.load.workers.protocol.envelope import Hello
+from confman_tui.load.workers.protocol.messages import ClockRequest, ClockResponse, MessageKind, sanitize_text
+from confman_tui.load.workers.protocol.plausibility import Implausible
+
+log = logging.getLogger(__name__)
+
+_MAX_REPORTED_WORKERS = 20
+"""How many refused or dropped workers are reported by name; further ones are only counted."""
+_MAX_EXCEPTIONS = 20
+_MAX_TRACEBACK_LENGTH = 10_000
+
+
+class Intake:
+    """The master's `MessageHandler`: admits workers, and filters their messages before Locust sees them."""
+
+    def __init__(self, master: MasterInterface) -> None:
+        self._master = master
+        self._refused: set[str] = set()
+        """Connections of workers with another version."""
+        self._expelled_connections: set[str] = set()
+        """Connections that sent something no worker sends."""
+        self.refused_connections = 0
+        """Number of connections without the token."""
+        self.dropped_messages = 0
+        """Number of invalid messages from connections that had not joined."""
+
+    # -- refused connections and invalid messages
+
+    def on_refused(self) -> None:
+        self.refused_connections += 1
+        if self.refused_connections == 1:
+            self._master.report(
+                f"a connection to {self._master.address} without the workers' token was refused; further ones are "
+                "only counted"
+            )
+
+    def has_joined(self, client_id: str) -> bool:
+        return client_id in self._master.workers
+
+    def on_invalid(self, client_id: str | None, why: str) -> None:
+        worker = self._master.workers.get(client_id or "")
+        if worker is not None:
+            self.expel(worker, why)
+            return
+        if client_id in self._expelled_connections:
+            return
+        self.dropped_messages += 1
+        if self.dropped_messages == 1:
+            self._master.report(
+                f"a message at {self._master.address} was dropped: {sanitize_text(why)}; further ones are only counted"
+            )
+
+    def expel(self, worker: WorkerRecord, why: str) -> None:
+        self._expelled_connections.add(worker.id)
+        reported = len(self._expelled_connections) <= _MAX_REPORTED_WORKERS
+        self._master.drop_worker(
+            worker, f"{worker.name} sent an invalid message ({sanitize_text(why)}) and was dropped", reported=reported
+        )
+
+    # -- what is
+
+    def on_message(self, client_id: str, msg: Any) -> bool:
+        """Handle a message; return False to leave it to Locust."""
+        if msg.type == MessageKind.HELLO:
+            self._on_hello(client_id, msg.data)
+            return True
+        worker = self._master.workers.get(client_id)
+        if worker is None:
+            return True  # never introduced itself, or was dropped
+        worker.last_message_at = now()
+        worker.message_count += 1
+        try:
+            if worker.is_flooding:
+                raise Implausible("too many messages")
+            return self._on_message(worker, msg)
+        except Implausible as error:
+            self.expel(worker, str(error))
+            return True
+
+    def _on_message(self, worker: WorkerRecord, msg: Any) -> bool:
+        master = self._master
+        match msg.type:
+            case MessageKind.MESSAGE:
+                self._on_own_message(worker, msg.data)
+                return True
+            case "quit":
+                master.drop_worker(worker, f"{worker.name} has left")
+                return True
+            case "stats":
+                return master.run is None or not worker.in_run or not master.run.on_stats(worker, msg.data)
+            case "client_ready":
+                # during a run, it has asked to join again or stopped before the others
+                return master.run is not None and (not worker.in_run or worker.id in master.runner.clients)
+            case "client_stopped":
+                if worker.in_run and master.runner.state in (STATE_RUNNING, STATE_SPAWNING):
+                    raise Implausible("the end of its users in the middle of a run")
+            case "exception":
+                return not self._admit_exception(msg.data)
+        return False
+
+    def _on_own_message(self, worker: WorkerRecord, message: messages.FromWorker) -> None:
+        master = self._master
+        if isinstance(message, ClockRequest):
+            master.send(worker, ClockResponse(message.at, now()))
+        elif master.run is not None and worker.in_run and message.run == master.run_number:
+            master.run.on_message(worker, message)
+
+    def _admit_exception(self, exception: dict[str, str]) -> bool:
+        """Sanitize a user's exception in place, and return whether Locust's exceptions file has room for it."""
+        for name in exception:
+            lines = exception[name][:_MAX_TRACEBACK_LENGTH].splitlines()
+            exception[name] = "\n".join(sanitize_text(line) for line in lines)
+        return len(self._master.runner.exceptions) < _MAX_EXCEPTIONS
+
+    # -- who may join
+
+    def _on_hello(self, client_id: str, hello: Hello) -> None:
+        master = self._master
+        if client_id in self._expelled_connections:
+            return
+        ours = messages.version_info()
+        if any(hello.get(name) != value for name, value in ours.items()):
+            self._refuse(client_id, hello, ours)
+            return
+        known = master.workers.get(client_id)
+        if known is None:
+            local = master.local_worker_by_ticket(hello.get("ticket", ""))
+            if local is None and master.remote_worker_count >= master.plan.remote:
+                master.send_locust_message(client_id, MessageKind.WAIT, "the master has all its workers")
+                return
+            name = self._unique_name(hello.get("name", ""))
+            known = master.workers[client_id] = WorkerRecord(client_id, name, local, now(), now())
+        if master.run is not None and not known.in_run:
+            master.send_locust_message(client_id, MessageKind.WAIT, "the master is in the middle of a run")
+
+    def _refuse(self, client_id: str, hello: Hello, ours: dict[str, Any]) -> None:
+        theirs: dict[str, Any] = {**hello}
+        their_version, our_version = messages.format_version(theirs, ours), messages.format_version(ours, theirs)
+        sentence = f"the master runs confman-tui {our_version}, and this is {their_version}"
+        self._master.send_locust_message(client_id, MessageKind.REFUSED, sentence)
+        if client_id not in self._refused and len(self._refused) < _MAX_REPORTED_WORKERS:
+            self._refused.add(client_id)
+            who = sanitize_text(hello.get("name") or "a worker", 60)
+            self._master.report(f"{who} was refused: it runs confman-tui {their_version}, and this is {our_version}")
+
+    def _unique_name(self, wanted: str) -> str:
+        taken = {worker.name for worker in self._master.workers.values()}
+        letters = (letter if letter.isalnum() or letter in "._-" else "-" for letter in wanted[:60])
+        wanted = "".join(letters).lstrip("._-") or "worker"
+        name, number = wanted, 2
+        while name in taken:
+            name, number = f"{wanted}#{number}", number + 1
+        return name

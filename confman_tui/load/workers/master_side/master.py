@@ -1,0 +1,282 @@
+"""Manages the workers, with Locust's master on the engine's thread.
+
+Workers start once and then carry out one plan after another. Everything here happens on the engine's thread.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hmac
+import logging
+import socket
+import time
+from collections.abc import Callable
+from typing import Any
+
+import gevent
+from locust.env import Environment
+from locust.event import Events
+from locust.exception import RPCError
+from locust.rpc.protocol import Message
+from locust.runners import STATE_INIT, STATE_MISSING
+
+from confman_tui.core.clock import now
+from confman_tui.load.locust_support import locust_hacks
+from confman_tui.load.run import LONGEST_REQUEST_S, STOP_GRACE_S, USER_CLASSES
+from confman_tui.load.workers.master_side import locust_master
+from confman_tui.load.workers.master_side.intake import Intake
+from confman_tui.load.workers.master_side.launcher import Launcher, LocalWorker
+from confman_tui.load.workers.master_side.worker_record import RunListener, WorkerRecord
+from confman_tui.load.workers.plan import WaitProgress, WorkerError, WorkerPlan
+from confman_tui.load.workers.protocol import messages
+from confman_tui.load.workers.protocol.messages import FromMaster, MessageKind
+from confman_tui.settings import worker_token
+from confman_tui.settings.values import host_port
+
+log = logging.getLogger(__name__)
+
+START_TIMEOUT_S = 20.0
+"""How long a local worker may take to start, even on a busy machine."""
+CHECK_EVERY_S = 0.1
+LATE_S = 2.0
+"""A worker that sends nothing for this long during a run is reported as late."""
+_READY_AGAIN_TIMEOUT_S = 3.0
+"""How long workers may take to be ready again after a run."""
+
+
+class Master:
+    """Starts, monitors and ends the workers of one `WorkerPlan`."""
+
+    def __init__(self, plan: WorkerPlan, on_trouble: Callable[[str], None]) -> None:
+        """Listen for workers. Raises WorkerError if that is not possible at the plan's address."""
+        self.plan = plan
+        self.workers: dict[str, WorkerRecord] = {}
+        self._on_trouble = on_trouble
+        self.run: RunListener | None = None
+        self._cancelled = False
+        self._closed = False
+        self.run_number = 0
+        """The number of the latest run; each message about a run carries it."""
+        self.environment: Any = Environment(
+            user_classes=list(USER_CLASSES),
+            host="http://confman.invalid",
+            events=Events(),  # type: ignore[no-untyped-call]
+            stop_timeout=LONGEST_REQUEST_S + STOP_GRACE_S,
+        )
+        host, port = plan.bind
+        token = plan.token or worker_token.generated_token()
+        self.intake = Intake(self)
+        self.runner: Any = locust_master.start_master_runner(self.environment, host, port, token, self.intake)
+        self.environment.runner = self.runner
+        everywhere = host in ("*", "0.0.0.0", "::")
+        self.address = host_port(socket.gethostname() if everywhere else host, self.runner.server.port)
+        local_host = "::1" if host == "::" else "127.0.0.1" if everywhere else host
+        self._launcher = Launcher((local_host, self.runner.server.port), token)
+        self._watcher = gevent.spawn(self._monitor_workers)
+
+    # -- the wait for workers
+
+    def wait_for_workers(self, on_wait: Callable[[WaitProgress], None]) -> None:
+        """Start the missing local workers, and wait until all workers have joined.
+
+        Raises WorkerError if a worker can't be started, too few join, or `cancel_wait` was called.
+        """
+        plan = self.plan
+        wanted_local = plan.local - sum(worker.local is not None for worker in self.workers.values())
+        started = [self._launcher.start() for _ in range(wanted_local)]
+        began = now()
+        while True:
+            ready = self.ready_workers()
+            local = sum(worker.local is not None for worker in ready)
+            remote = len(ready) - local
+            if local >= plan.local and remote >= plan.remote:
+                return
+            if self._cancelled:
+                self._reap_unjoined(started)
+                raise WorkerError("stopped while waiting for workers")
+            self._raise_if_start_failed(started)
+            limit = plan.wait_s if local >= plan.local else START_TIMEOUT_S
+            left = limit - (now() - began)
+            if left <= 0:
+                self._reap_unjoined(started)
+                if local < plan.local:
+                    raise WorkerError(f"{plan.local - local} of {plan.local} workers did not start within {limit:g} s")
+                away = self.intake.refused_connections
+                raise WorkerError(
+                    f"{remote} of {plan.remote} remote workers joined at {self.address} within {limit:g} s"
+                    + (f"; {away} connections did not have the token" if away else "")
+                )
+            on_wait(WaitProgress(local + min(remote, plan.remote), plan.size, self.address, left))
+            gevent.sleep(0.02)
+
+    def ready_workers(self) -> list[WorkerRecord]:
+        """Return the workers that can take a plan now, in the order in which Locust assigns users."""
+        clients = self.runner.clients
+        free = (
+            worker.id
+            for worker in self.workers.values()
+            if worker.id in clients and clients[worker.id].state == STATE_INIT and not worker.in_run
+        )
+        return [self.workers[client_id] for client_id in locust_master.in_dispatch_order(free)]
+
+    @property
+    def has_all_workers(self) -> bool:
+        ready = self.ready_workers()
+        local = sum(worker.local is not None for worker in ready)
+        return local >= self.plan.local and len(ready) - local >= self.plan.remote
+
+    def cancel_wait(self) -> None:
+        """Make `wait_for_workers` fail, now or as soon as it is called, until `reset_cancel`."""
+        self._cancelled = True
+
+    def reset_cancel(self) -> None:
+        self._cancelled = False
+
+    def _reap_unjoined(self, started: list[LocalWorker]) -> None:
+        joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
+        for local in started:
+            if local.pid not in joined and local.pid in self._launcher.alive:
+                self._launcher.reap(local)
+
+    def _raise_if_start_failed(self, started: list[LocalWorker]) -> None:
+        for local in started:
+            how = local.describe_exit()
+            if how and local.pid in self._launcher.alive:
+                self._launcher.reap(local)
+                self._reap_unjoined(started)
+                raise WorkerError(f"{local.name} can't be started: it {how}")
+
+    # -- runs
+
+    def begin_run(self, run: RunListener) -> list[WorkerRecord]:
+        """Return the workers that take part, and pass their reports to ``run`` until `end_run`. Raises WorkerError if
+        none."""
+        until = now() + _READY_AGAIN_TIMEOUT_S
+        while len(self.ready_workers()) < len(self.workers) and now() < until:
+            gevent.sleep(0.01)
+        workers = self.ready_workers()
+        if not workers:
+            raise WorkerError("no worker is left to generate load")
+        self.run_number += 1
+        self.run = run
+        for worker in workers:
+            worker.in_run, worker.prepared, worker.late, worker.drained = True, False, False, None
+            worker.last_message_at = now()
+            worker.pulse = None
+        return workers
+
+    def end_run(self) -> None:
+        self.run = None
+        for worker in self.workers.values():
+            worker.in_run = False
+        belong = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
+        for local in list(self._launcher.alive.values()):
+            if local.pid not in belong:
+                self._launcher.reap(local)  # it was given up while its process still runs
+
+    def send(self, worker: WorkerRecord, message: FromMaster) -> None:
+        self.send_locust_message(worker.id, MessageKind.MESSAGE, messages.encode(message))
+
+    def send_locust_message(self, client_id: str, kind: str, data: Any) -> None:
+        self.runner.server.send_to_client(Message(kind, data, client_id))  # type: ignore[no-untyped-call]
+
+    def drop_worker(self, worker: WorkerRecord, sentence: str, *, reported: bool = True) -> None:
+        """Remove a worker and tell it to quit; with ``reported``, report ``sentence`` as the reason."""
+        self.workers.pop(worker.id, None)
+        node = self.runner.clients.get(worker.id)
+        if node is not None:
+            node.user_classes_count = {}
+            del self.runner.clients[worker.id]
+            dispatcher = locust_hacks.users_dispatcher(self.runner)
+            if dispatcher is not None and node.state != STATE_MISSING and len(self.runner.clients):
+                dispatcher.remove_worker(node)
+        # if it comes back, runs no longer wait for it
+        with contextlib.suppress(RPCError):
+            self.send_locust_message(worker.id, "quit", None)
+        if self._closed:
+            return
+        if reported:
+            self.trouble(worker, sentence)
+        if self.run is not None and worker.in_run:
+            self.run.on_lost(worker)
+
+    def trouble(self, worker: WorkerRecord, sentence: str) -> None:
+        """Report a problem with a worker, and mark the metrics of the run that it takes part in as invalid."""
+        if self.run is not None and worker.in_run:
+            self.run.on_trouble(sentence)
+            sentence += "; the run continues with less load than requested"
+        self.report(sentence)
+
+    def report(self, sentence: str) -> None:
+        if not self._closed:
+            self._on_trouble(sentence)
+
+    def local_worker_by_ticket(self, ticket: str) -> LocalWorker | None:
+        joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
+        return next(
+            (
+                local
+                for local in self._launcher.alive.values()
+                if local.pid not in joined and hmac.compare_digest(local.ticket.encode(), ticket.encode())
+            ),
+            None,
+        )
+
+    @property
+    def remote_worker_count(self) -> int:
+        return sum(worker.local is None for worker in self.workers.values())
+
+    def _monitor_workers(self) -> None:
+        then = now()
+        while True:
+            gevent.sleep(CHECK_EVERY_S)
+            at = now()
+            delayed, then = at - then > 2 * CHECK_EVERY_S, at
+            if delayed:
+                continue  # this thread was held up: first read what the workers sent meanwhile
+            for worker in list(self.workers.values()):
+                self._check_worker(worker, at)
+
+    def _check_worker(self, worker: WorkerRecord, at: float) -> None:
+        how = worker.local.describe_exit() if worker.local is not None else ""
+        if how and worker.local is not None:
+            self._launcher.reap(worker.local)
+            self.drop_worker(worker, f"{worker.name} {how}")
+            return
+        node = self.runner.clients.get(worker.id)
+        if node is not None and node.state == STATE_MISSING:
+            self.drop_worker(worker, f"{worker.name} has missed its heartbeats and was dropped")
+        elif worker.in_run and not worker.late and worker.drained is None and at - worker.last_message_at > LATE_S:
+            worker.late = True
+            self.trouble(worker, f"{worker.name} is late: it has sent nothing for {at - worker.last_message_at:.1f} s")
+
+    # -- the end
+
+    def close(self) -> None:
+        if self._closed:
+            return
+        self._closed = True
+        self._watcher.kill()
+        runner = self.runner
+        for worker in list(self.workers.values()):
+            with contextlib.suppress(RPCError):
+                self.send_locust_message(worker.id, "quit", None)
+        self._launcher.end_all()
+        runner.greenlet.kill(block=True)
+        runner.server.close(linger=200)
+        self.environment.runner = None
+        if self.intake.refused_connections or self.intake.dropped_messages:
+            log.warning(
+                "%d connections without the token were turned away at %s, %d messages were dropped",
+                *(self.intake.refused_connections, self.address, self.intake.dropped_messages),
+            )
+
+
+def wait_until(seconds: float, condition: Callable[[], bool]) -> bool:
+    """Yield to the hub until the condition holds; return False if it does not within ``seconds``."""
+    until = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() >= until:
+            return False
+        gevent.sleep(0.005)
+    return True

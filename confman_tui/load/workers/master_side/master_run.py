@@ -1,0 +1,351 @@
+"""One run that is spread over workers; lives on the engine's thread beside Locust's master.
+
+The engine uses it like a `confman_tui.load.run.Run`. The workers' raw counts are merged before anything is computed, so
+samples and outcome mean exactly the same as with one process.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+import gevent
+from gevent.event import Event
+
+from confman_tui.core.clock import now
+from confman_tui.history.operation import OperationSink
+from confman_tui.load.gil_tuning import tuned_gil_and_gc
+from confman_tui.load.locust_support.locust_csv import CsvFiles
+from confman_tui.load.metrics.totals import RunTotals
+from confman_tui.load.operations.reads_and_writes import new_key_token
+from confman_tui.load.run import (
+    STOP_GRACE_S,
+    TICK_S,
+    EngineDefect,
+    longest_request_s,
+    spawn_rate,
+    user_class,
+)
+from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
+from confman_tui.load.targets import TargetBoard, Targets
+from confman_tui.load.workers.master_side.master import Master, wait_until
+from confman_tui.load.workers.master_side.sample_emitter import SampleEmitter
+from confman_tui.load.workers.master_side.worker_record import WorkerRecord
+from confman_tui.load.workers.plan import WorkerError, WorkerShare
+from confman_tui.load.workers.protocol.envelope import Stats
+from confman_tui.load.workers.protocol.messages import (
+    BeginRun,
+    EndRun,
+    PlanTaken,
+    PrepareRun,
+    Pulse,
+    RunBroken,
+    RunMessage,
+    SecondCounted,
+    TroubleSeen,
+    UseRate,
+    UseTargets,
+    WorkerDrained,
+    WritesReported,
+    sanitize_text,
+)
+from confman_tui.load.workers.protocol.plausibility import WorkerReportChecker
+
+PREPARE_TIMEOUT_S = 10.0
+FINAL_REPORT_TIMEOUT_S = 2.0
+STOP_USERS_TIMEOUT_S = 5.0
+_MAX_PROBLEMS = 50
+
+
+class DistributedRun:
+    """A load run in workers. `execute` is called once, in a greenlet; other methods from greenlets of its thread."""
+
+    def __init__(
+        self,
+        plan: RunPlan,
+        board: TargetBoard,
+        on_sample: Callable[[SecondSample], None],
+        observer: OperationSink | None,
+        master: Master,
+    ) -> None:
+        self._plan = plan
+        self._board = board
+        self._on_sample = on_sample
+        self._observer = observer
+        self._report_trouble: Callable[[str], None] = getattr(observer, "trouble", lambda what: None)
+        self._master = master
+        master.reset_cancel()
+        self._workers: list[WorkerRecord] = []
+        self._worker_defect = ""
+        """The first error in a worker's own code; empty without any."""
+        self._checkers: dict[str, WorkerReportChecker] = {}
+        self._end = Event()
+        self._stopped_early = False
+        self._end_message = EndRun()
+        self._stopping = False
+        self._fatal_error: BaseException | None = None
+        self._problems: list[str] = []
+        self._emitter: SampleEmitter | None = None
+        self.began: float | None = None
+        """The start time that was sent to the workers; None before. Read by other threads."""
+
+    @property
+    def health(self) -> EngineHealth:
+        """The run's current state; safe to read from any thread."""
+        pulses = [worker.pulse for worker in tuple(self._workers) if worker.pulse is not None]
+        users, in_flight = sum(pulse.users for pulse in pulses), sum(pulse.in_flight for pulse in pulses)
+        return EngineHealth(self.began is not None, self._stopping, users, in_flight)
+
+    # -- commands
+
+    def stop(self, within_s: float | None = None) -> None:
+        self._stopped_early = True
+        self._end_message = EndRun(within_s)
+        self._master.cancel_wait()
+        self._end.set()
+        if self._stopping:
+            # workers that are already waiting for their last requests now wait no longer than this
+            for worker in self._workers:
+                self._master.send(worker, self._end_message)
+
+    def set_rate(self, rate: float) -> None:
+        for worker, users in zip(self._workers, self._users_per_worker(self._workers), strict=True):
+            self._master.send(worker, UseRate(self._rate_share(rate, users)))
+
+    def set_targets(self, targets: Targets) -> None:
+        for worker in self._workers:
+            self._master.send(worker, UseTargets(targets))
+
+    # -- RunListener
+
+    def on_message(self, worker: WorkerRecord, message: RunMessage) -> None:
+        checker, seconds, nodes = self._checkers.get(worker.id), self._emitter, self._board.current.nodes
+        match message:
+            case SecondCounted() if seconds is not None and checker is not None:
+                checker.check_second(message, seconds.started, now(), nodes)
+                seconds.add(worker.name, message.number, message.counts, last=message.last)
+                seconds.emit_complete()
+            case WritesReported() if self._observer is not None and seconds is not None and checker is not None:
+                checker.check_writes(message, seconds.started, now(), nodes)
+                message.replay(self._observer)
+            case Pulse(oldest_s=oldest_s):
+                worker.pulse = message
+                if self._emitter is not None and oldest_s > self._emitter.totals.stall_threshold_s:
+                    self._report_trouble("a request is stalled")
+            case TroubleSeen(what=what):
+                self._report_trouble(sanitize_text(what, 80))
+            case PlanTaken():
+                worker.prepared = True
+            case WorkerDrained() if worker.drained is None:
+                worker.drained = message
+                if self._emitter is not None:
+                    self._emitter.leave(worker.name)
+                    self._emitter.emit_complete()
+            case RunBroken(error=error, defect=defect):
+                # this affects one worker only: the others may be all right
+                sentence = f"{worker.name}: {sanitize_text(error)}"
+                self._worker_defect = self._worker_defect or (sentence if defect else "")
+                self._master.drop_worker(worker, sentence)
+
+    def on_stats(self, worker: WorkerRecord, report: Stats) -> bool:
+        checker = self._checkers.get(worker.id)
+        if checker is not None:
+            checker.stats(report, now() - self._emitter.started if self._emitter is not None else 0.0)
+            for error in report["errors"].values():
+                error["error"] = sanitize_text(error["error"])
+        return checker is not None
+
+    def on_lost(self, worker: WorkerRecord) -> None:
+        if worker in self._workers:
+            self._workers.remove(worker)
+        if self._emitter is not None:
+            self._emitter.leave(worker.name)
+        if not self._workers:
+            self._end.set()
+
+    def on_trouble(self, sentence: str) -> None:
+        if len(self._problems) < _MAX_PROBLEMS:
+            self._problems.append(sentence)
+
+    # -- the run
+
+    def execute(self) -> RunOutcome:
+        """Run to the end. Raises WorkerError without workers, and re-raises errors of workers, greenlets and
+        callbacks."""
+        plan, master = self._plan, self._master
+        environment, runner = master.environment, master.runner
+        chosen = user_class(plan.write_share)
+        environment.user_classes = [chosen]
+        environment.stop_timeout = longest_request_s(plan) + STOP_GRACE_S
+        if not master.has_all_workers:
+            master.wait_for_workers(lambda waiting: None)
+        self._workers = master.begin_run(self)
+        runner.stats.clear_all()
+        runner.exceptions = {}
+        files = (
+            CsvFiles(environment, plan.csv_prefix, full_history=plan.full_history)
+            if plan.csv_prefix is not None
+            else None
+        )
+        helpers: list[Any] = []
+        with tuned_gil_and_gc():
+            try:
+                if files is not None:
+                    helpers.append(self._spawn(files.write_each_second))
+                    gevent.sleep(0)
+                return self._run_to_end(environment, runner, files, helpers)
+            finally:
+                gevent.killall(helpers)
+                for worker in self._workers:
+                    if worker.drained is None:
+                        master.send(worker, self._end_message)
+                self._end_users(runner)
+                master.end_run()
+                if files is not None:
+                    files.discard()
+
+    def _end_users(self, runner: Any) -> None:
+        """Stop the users, and drop workers that take too long: Locust would wait a minute for them."""
+        stopping = gevent.spawn(runner.stop)
+        stopping.join(STOP_USERS_TIMEOUT_S)
+        if not stopping.ready():
+            for worker in list(self._workers):
+                node = runner.clients.get(worker.id)
+                if node is not None and node.user_count:
+                    self._master.drop_worker(
+                        worker, f"{worker.name} did not end its users within {STOP_USERS_TIMEOUT_S:g} s"
+                    )
+            stopping.join()
+
+    def _prepare(self) -> None:
+        plan, master, workers = self._plan, self._master, list(self._workers)
+        first_user = 0
+        for index, (worker, users) in enumerate(zip(workers, self._users_per_worker(workers), strict=True)):
+            part = replace(plan, rate=self._rate_share(plan.rate, users)) if plan.rate is not None else plan
+            share = WorkerShare(index, len(workers), first_user, new_key_token(plan.keys), worker.name)
+            observed = self._observer is not None
+            self._checkers[worker.id] = WorkerReportChecker(share, plan)
+            local = worker.local is not None
+            master.send(
+                worker, PrepareRun.of(master.run_number, part, share, self._board.current, observed, local=local)
+            )
+            first_user += users
+        wait_until(
+            PREPARE_TIMEOUT_S, lambda: self._fatal_error is not None or all(worker.prepared for worker in self._workers)
+        )
+        for worker in list(self._workers):
+            if not worker.prepared:
+                master.drop_worker(worker, f"{worker.name} did not take the plan within {PREPARE_TIMEOUT_S:g} s")
+        self._raise_fatal_error()
+        if not self._workers:
+            raise WorkerError("no worker is left to generate load: " + "; ".join(self._problems[:3]))
+
+    def _raise_fatal_error(self) -> None:
+        """Raise this process's fatal error, or else the workers' defect if no worker is left."""
+        if self._fatal_error is not None:
+            raise self._fatal_error
+        if self._worker_defect and not self._workers:
+            raise EngineDefect(self._worker_defect)
+
+    def _users_per_worker(self, workers: list[WorkerRecord]) -> list[int]:
+        users, count = self._plan.users, len(workers)
+        return [users // count + (index < users % count) for index in range(count)]
+
+    def _rate_share(self, rate: float, users: int) -> float:
+        return rate * users / max(self._plan.users, 1)
+
+    def _run_to_end(self, environment: Any, runner: Any, files: CsvFiles | None, helpers: list[Any]) -> RunOutcome:
+        plan, master = self._plan, self._master
+        self._prepare()
+        started = now()
+        seconds = self._emitter = SampleEmitter(started, plan.warmup_s, self._on_sample, self._fail)
+        for worker in self._workers:
+            seconds.join(worker.name)
+            master.send(worker, BeginRun(started))
+        self.began = started
+        # the targets may have changed while the workers got ready
+        self.set_targets(self._board.current)
+        ticking = self._spawn(self._tick, seconds)
+        helpers += [ticking, self._spawn(runner.start, plan.users, spawn_rate(plan.users))]
+        left = None if plan.duration_s is None else started + plan.warmup_s + plan.duration_s - now()
+        if self._workers:
+            self._end.wait(left)
+        self._stopping = True
+        # with a duration the workers end by themselves, all at the same moment
+        early = self._end.is_set()
+        for worker in self._workers:
+            if early:
+                master.send(worker, self._end_message)
+        drain_s = longest_request_s(plan) + STOP_GRACE_S + FINAL_REPORT_TIMEOUT_S
+        wait_until(
+            drain_s,
+            lambda: self._fatal_error is not None or all(worker.drained is not None for worker in self._workers),
+        )
+        for worker in list(self._workers):
+            if worker.drained is None and self._fatal_error is None:
+                master.drop_worker(worker, f"{worker.name} did not report the end of its requests within {drain_s:g} s")
+        gevent.sleep(0)
+        gevent.kill(ticking)
+        self._raise_fatal_error()
+        ends = [worker.drained.ended for worker in self._workers if worker.drained is not None]
+        seconds.emit_remaining()
+        ended = max([*ends, seconds.ended]) if ends else now()
+        if not self._problems:
+            self._check_totals(seconds.totals, environment)
+        outcome = seconds.totals.outcome(ended, stopped_early=self._stopped_early)
+        outcome = replace(outcome, invalid=self._invalid_reason())
+        if files is None:
+            return outcome
+        gevent.killall(helpers)
+        written = files.finish()
+        return replace(outcome, files=written, file_error=files.error)
+
+    def _check_totals(self, totals: RunTotals, environment: Any) -> None:
+        """Check that everything the workers sent has arrived. Raises EngineDefect if the totals miss something."""
+        for worker in self._workers:
+            checker, drained = self._checkers[worker.id], worker.drained
+            received = checker.requests, checker.locust_requests
+            if drained is not None and (drained.requests, drained.reported) != received:
+                self._master.trouble(
+                    worker,
+                    f"{worker.name} says that it sent {drained.requests} requests and reported {drained.reported} to "
+                    f"Locust; {received[0]} and {received[1]} came in",
+                )
+        if self._problems:
+            return
+        sent = sum(checker.requests for checker in self._checkers.values())
+        reported = sum(checker.locust_requests for checker in self._checkers.values())
+        counted = environment.stats.total.num_requests
+        if sent != totals.requests or reported != counted:
+            raise EngineDefect(
+                f"The workers sent {sent} requests and reported {reported} to Locust; {totals.requests} and {counted} "
+                "were counted."
+            )
+
+    def _invalid_reason(self) -> str:
+        if not self._problems:
+            return ""
+        more = len(self._problems) - 1
+        return self._problems[0] + (f" (and {more} more)" if more else "")
+
+    def _tick(self, seconds: SampleEmitter) -> None:
+        due = now() + TICK_S
+        while True:
+            gevent.sleep(max(0.0, due - now()))
+            at = now()
+            lag = max(0.0, at - due)
+            due = at + TICK_S
+            # this thread was held up: first read what the workers sent meanwhile
+            if lag < TICK_S:
+                seconds.emit_complete()
+
+    def _spawn(self, function: Callable[..., None], *arguments: Any) -> Any:
+        greenlet = gevent.spawn(function, *arguments)
+        greenlet.link_exception(lambda dead: self._fail(dead.exception))
+        return greenlet
+
+    def _fail(self, error: BaseException) -> None:
+        if self._fatal_error is None:
+            self._fatal_error = error
+        self._end.set()

@@ -1,0 +1,95 @@
+"""Merges the per-second counts of several workers. Reads no clock: times are arguments.
+
+A second is complete once every expected worker has reported it, or a moment after its end. Later reports count for the
+next second: nothing is dropped, and the sum of the samples is the total.
+"""
+
+from __future__ import annotations
+
+from math import inf
+
+from confman_tui.load.metrics.second_counts import SecondCounts
+
+LATE_WORKER_WAIT_S = 0.5
+"""How long after its end a second waits for a worker that is late."""
+_MIN_SAMPLE_S = 0.001
+_GAUGES = ("users", "in_flight", "oldest_in_flight_s", "not_started", "rate", "still_stalled")
+"""Fields that describe the end of a second instead of being counted over it."""
+
+
+class SecondsMerger:
+    """Merges the workers' numbered seconds (from 1) into complete seconds, in order and without a gap."""
+
+    def __init__(self, started: float) -> None:
+        self.started = started
+        self.ended = started
+        """The end of the last merged second, and so the start of the next."""
+        self._next_number = 1
+        self._last_number_by_worker: dict[str, float] = {}
+        self._unmerged: list[tuple[int, str, SecondCounts]] = []
+
+    def join(self, worker: str) -> None:
+        self._last_number_by_worker.setdefault(worker, 0)
+
+    def leave(self, worker: str) -> None:
+        """Expect no more seconds from this worker. Any that still arrive are counted."""
+        if worker in self._last_number_by_worker:
+            self._last_number_by_worker[worker] = inf
+
+    def add(self, worker: str, number: int, second: SecondCounts, *, last: bool = False) -> None:
+        """Add a worker's counts since its last report; a worker may skip a number."""
+        self._unmerged.append((number, worker, second))
+        if worker in self._last_number_by_worker:
+            self._last_number_by_worker[worker] = inf if last else max(self._last_number_by_worker[worker], number)
+
+    @property
+    def pending(self) -> int:
+        return sum(second.requests for _number, _worker, second in self._unmerged)
+
+    def pop_complete(self, at: float) -> list[SecondCounts]:
+        whole = []
+        while self._next_is_complete() or (
+            self._expects_workers() and at >= self.started + self._next_number + LATE_WORKER_WAIT_S
+        ):
+            whole.append(self._merge_next())
+        return whole
+
+    def pop_remaining(self) -> list[SecondCounts]:
+        whole = []
+        while self._unmerged:
+            whole.append(self._merge_next())
+        return whole
+
+    def _expects_workers(self) -> bool:
+        return any(reached != inf for reached in self._last_number_by_worker.values())
+
+    def _next_is_complete(self) -> bool:
+        """Return whether all expected workers have reported the next second; False if none is expected."""
+        return self._expects_workers() and all(
+            reached >= self._next_number for reached in self._last_number_by_worker.values()
+        )
+
+    def _merge_next(self) -> SecondCounts:
+        number = self._next_number
+        self._next_number += 1
+        parts = [part for part in self._unmerged if part[0] <= number]
+        self._unmerged = [part for part in self._unmerged if part[0] > number]
+        _keep_latest_gauges(parts)
+        seconds = [second for _number, _worker, second in parts]
+        whole = SecondCounts.merged(seconds) if seconds else SecondCounts(self.ended, self.ended)
+        ends = [second.end for reported, _worker, second in parts if reported == number]
+        whole.move_start(self.ended)
+        whole.end = self.ended = max(self.ended + _MIN_SAMPLE_S, *(ends or [self.started + number]))
+        return whole
+
+
+def _keep_latest_gauges(parts: list[tuple[int, str, SecondCounts]]) -> None:
+    """Zero the gauges in all but each worker's latest part, so that merging does not add them twice."""
+    latest: dict[str, int] = {}
+    for number, worker, _second in parts:
+        latest[worker] = max(latest.get(worker, 0), number)
+    for number, worker, second in parts:
+        if number < latest[worker]:
+            for gauge in _GAUGES:
+                if hasattr(second, gauge):
+                    setattr(second, gauge, 0)

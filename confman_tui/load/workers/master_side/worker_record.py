@@ -1,0 +1,75 @@
+"""The master's record of each worker, and the interfaces between the master, its intake and a run."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any, Protocol
+
+from confman_tui.load.workers.master_side.launcher import LocalWorker
+from confman_tui.load.workers.plan import WorkerPlan
+from confman_tui.load.workers.protocol.envelope import Stats
+from confman_tui.load.workers.protocol.messages import FromMaster, Pulse, RunMessage, WorkerDrained
+
+_SPARE_MESSAGES = 5_000
+_MESSAGES_PER_S = 500
+"""The message rate limit per worker. A worker sends some sixty a second, but they queue up while this program is
+paused."""
+
+
+@dataclass
+class WorkerRecord:
+    """What the master knows of one worker."""
+
+    id: str
+    name: str
+    local: LocalWorker | None
+    last_message_at: float
+    joined_at: float
+    message_count: int = 0
+    in_run: bool = False
+    prepared: bool = False
+    late: bool = False
+    drained: WorkerDrained | None = None
+    pulse: Pulse | None = None
+
+    @property
+    def is_flooding(self) -> bool:
+        return self.message_count > _SPARE_MESSAGES + _MESSAGES_PER_S * (self.last_message_at - self.joined_at)
+
+
+class RunListener(Protocol):
+    """The current run, which receives the workers' reports from the master."""
+
+    def on_message(self, worker: WorkerRecord, message: RunMessage) -> None:
+        """Handle a worker's report about the run. Raises Implausible if the report can't be true."""
+
+    def on_stats(self, worker: WorkerRecord, report: Stats) -> bool:
+        """Check a worker's Locust statistics, and return whether they count. Raises Implausible."""
+
+    def on_lost(self, worker: WorkerRecord) -> None: ...
+
+    def on_trouble(self, sentence: str) -> None: ...
+
+
+class MasterInterface(Protocol):
+    """The part of `Master` that `Intake` uses."""
+
+    plan: WorkerPlan
+    runner: Any
+    address: str
+    workers: dict[str, WorkerRecord]
+    run: RunListener | None
+    run_number: int
+
+    @property
+    def remote_worker_count(self) -> int: ...
+
+    def local_worker_by_ticket(self, ticket: str) -> LocalWorker | None: ...
+
+    def send(self, worker: WorkerRecord, message: FromMaster) -> None: ...
+
+    def send_locust_message(self, client_id: str, kind: str, data: Any) -> None: ...
+
+    def drop_worker(self, worker: WorkerRecord, sentence: str, *, reported: bool = True) -> None: ...
+
+    def report(self, sentence: str) -> None: ...

@@ -1,0 +1,254 @@
+"""The messages between master and workers, which travel inside Locust's.
+
+Locust's own reports carry rounded statistics. Beside them go the exact counts (`SecondCounts`), every write, the plan
+and the targets. A second of 10,000 requests takes 3 KB (latencies that differ by some hundreds of µs) to 48 KB (hardly
+two alike).
+
+The messages for joining use plain values that are the same in every version, so that two versions can refuse each other
+with a reason. Everything else is a `MessageKind.MESSAGE`: one of the structs below, as MessagePack. Each field has
+bounds, far beyond what an honest peer needs, but small enough for the other side to hold. Decoding a value outside its
+bounds raises ValueError, TypeError or, for endless nesting, RecursionError. `plausibility` then checks whether a report
+can be true.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from enum import StrEnum
+from typing import Annotated, Any
+
+import msgspec
+from msgspec import Meta
+
+from confman_tui import __version__
+from confman_tui.clients.tls import MACHINE_CAS
+from confman_tui.history.operation import Operation, OperationSink
+from confman_tui.load.metrics.second_counts import (
+    MAX_TEXT_LENGTH,
+    Number,
+    SecondCounts,
+    Seconds,
+    Text,
+    Timestamp,
+    UserCount,
+)
+from confman_tui.load.run_model import RunPlan
+from confman_tui.load.targets import Targets
+from confman_tui.load.workers.plan import WorkerShare
+from confman_tui.settings.values import MAX_RATE
+
+PROTOCOL = 11
+"""The protocol version; increase it whenever the form of a message changes."""
+
+MAX_WRITES_PER_REPORT = 2_000
+
+
+def sanitize_text(text: str, max_length: int = MAX_TEXT_LENGTH) -> str:
+    """Make text from another process safe to show: one short line without control characters, and not a formula when a
+    spreadsheet opens it (OWASP, "CSV Injection")."""
+    cleaned = "".join(letter if letter.isprintable() else "?" for letter in text)
+    cleaned = "'" + cleaned if cleaned.startswith(("=", "+", "-", "@")) else cleaned
+    return cleaned if len(cleaned) <= max_length else cleaned[: max_length - 1] + "…"
+
+
+class MessageKind(StrEnum):
+    """The kinds of messages that this program adds to Locust's."""
+
+    HELLO = "confman.hello"
+    """From a worker: its `version_info`, its name, and its ticket if it is local."""
+    REFUSED = "confman.refused"
+    """From the master: the worker is refused; a sentence that says why."""
+    WAIT = "confman.wait"
+    """From the master: the worker has to wait; a sentence that says why."""
+    MESSAGE = "confman.message"
+
+
+def version_info() -> dict[str, Any]:
+    return {"version": __version__, "protocol": PROTOCOL}
+
+
+def format_version(theirs: Mapping[str, Any], others: Mapping[str, Any]) -> str:
+    """Format one `version_info` for comparison with another; the protocol is added if the versions are equal."""
+    version = "".join(letter for letter in str(theirs.get("version"))[:30] if letter.isprintable())
+    return version if version != others.get("version") else f"{version} (messages of form {theirs.get('protocol')})"
+
+
+# -- from a worker
+
+
+class ClockRequest(msgspec.Struct, frozen=True, tag=True):
+    """A worker's request for the master's time."""
+
+    at: Timestamp
+    """On the worker's clock."""
+
+
+class PlanTaken(msgspec.Struct, frozen=True, tag=True):
+    """The worker is ready to begin."""
+
+    run: Number
+
+
+class SecondCounted(msgspec.Struct, frozen=True, tag=True):
+    """A worker's counts of one second of a run, or of the time since its last report."""
+
+    run: Number
+    number: Annotated[int, Meta(ge=1, le=10**8)]
+    """The second's number, from 1; a worker may skip a number."""
+    last: bool
+    counts: SecondCounts
+
+
+class WritesReported(msgspec.Struct, frozen=True, tag=True):
+    """The writes that were started and that ended since the last report, on the master's clock."""
+
+    run: Number
+    started: Annotated[list[Timestamp], Meta(max_length=MAX_WRITES_PER_REPORT)]
+    ended: Annotated[list[Operation], Meta(max_length=MAX_WRITES_PER_REPORT)]
+
+    def replay(self, observer: OperationSink) -> None:
+        for at in self.started:
+            observer.started(at)
+        for write in self.ended:
+            observer.ended(write)
+
+
+class Pulse(msgspec.Struct, frozen=True, tag=True):
+    """The worker's state, several times a second."""
+
+    run: Number
+    users: UserCount
+    in_flight: UserCount
+    oldest_s: Seconds
+
+
+class TroubleSeen(msgspec.Struct, frozen=True, tag=True):
+    """A request failed, or is late."""
+
+    run: Number
+    what: Text
+
+
+class WorkerDrained(msgspec.Struct, frozen=True, tag=True):
+    """The worker's last request has ended, and everything was reported."""
+
+    run: Number
+    ended: Timestamp
+    """On the master's clock."""
+    requests: Annotated[int, Meta(ge=0, le=10**12)]
+    reported: Annotated[int, Meta(ge=0, le=10**12)]
+    """Requests in Locust's own reports."""
+
+
+class RunBroken(msgspec.Struct, frozen=True, tag=True):
+    """The worker can't carry out the plan."""
+
+    run: Number
+    error: Text
+    defect: bool = True
+    """Whether the cause is an error in its own code."""
+
+
+RunMessage = PlanTaken | SecondCounted | WritesReported | Pulse | TroubleSeen | WorkerDrained | RunBroken
+FromWorker = ClockRequest | RunMessage
+
+
+# -- from the master
+
+
+class ClockResponse(msgspec.Struct, frozen=True, tag=True):
+    """The master's time, in response to a `ClockRequest` that was sent at ``asked`` on the worker's clock."""
+
+    asked: Timestamp
+    at: Timestamp
+    """On the master's clock."""
+
+
+class PrepareRun(msgspec.Struct, frozen=True, tag=True):
+    """Prepare this plan, and wait for `BeginRun`."""
+
+    run: Number
+    """Number of the run; every message about the run carries it."""
+    plan: RunPlan
+    """With this worker's part of the rate, and without the fields that stay with the master."""
+    share: WorkerShare
+    targets: Targets
+    observed: bool
+    """Whether the run's writes are to be reported."""
+
+    @classmethod
+    def of(
+        cls, run: int, plan: RunPlan, share: WorkerShare, targets: Targets, observed: bool, *, local: bool
+    ) -> PrepareRun:
+        """Build the message without the CSV prefix. A remote worker gets no API key, account or certificates either."""
+        if not local:
+            plan = replace(plan, api_key="", access=replace(plan.access, account=None), tls=MACHINE_CAS)
+        return cls(run, replace(plan, csv_prefix=None), share, targets, observed)
+
+
+class BeginRun(msgspec.Struct, frozen=True, tag=True):
+    """Begin the prepared run."""
+
+    started: Timestamp
+    """On the master's clock."""
+
+
+class UseTargets(msgspec.Struct, frozen=True, tag=True):
+    """Send requests to these targets from now on."""
+
+    targets: Targets
+
+
+class UseRate(msgspec.Struct, frozen=True, tag=True):
+    """Open loop: the worker's part of the rate from now on."""
+
+    rate: Annotated[float, Meta(ge=0, le=MAX_RATE)]
+
+
+class EndRun(msgspec.Struct, frozen=True, tag=True):
+    """Begin no more requests, and wait for those in flight."""
+
+    within_s: Seconds | None = None
+    """Seconds after which requests in flight are cut off; None: wait until they end or time out."""
+
+
+FromMaster = ClockResponse | PrepareRun | BeginRun | UseTargets | UseRate | EndRun
+
+
+encode = msgspec.msgpack.Encoder().encode
+decode_from_worker = msgspec.msgpack.Decoder(FromWorker).decode
+decode_from_master = msgspec.msgpack.Decoder(FromMaster).decode
+
+
+class WriteBatch:
+    """A worker's `OperationSink`: buffers the writes until they are reported, several times a second."""
+
+    def __init__(self) -> None:
+        self._started: list[float] = []
+        self._ended: list[Operation] = []
+
+    def started(self, at: float) -> None:
+        self._started.append(at)
+
+    def ended(self, operation: Operation) -> None:
+        self._ended.append(operation)
+
+    @property
+    def empty(self) -> bool:
+        return not self._started and not self._ended
+
+    def take(self, run: int, offset_s: float) -> WritesReported:
+        """Remove and return up to `MAX_WRITES_PER_REPORT` starts and ends, with ``offset_s`` added to their times.
+
+        A write's start is never reported after its end.
+        """
+        starts, self._started = self._started[:MAX_WRITES_PER_REPORT], self._started[MAX_WRITES_PER_REPORT:]
+        max_ended = 0 if self._started else MAX_WRITES_PER_REPORT
+        ends, self._ended = self._ended[:max_ended], self._ended[max_ended:]
+        return WritesReported(run, [at + offset_s for at in starts], [_shifted(write, offset_s) for write in ends])
+
+
+def _shifted(write: Operation, offset_s: float) -> Operation:
+    due = None if write.due is None else write.due + offset_s
+    return msgspec.structs.replace(write, start=write.start + offset_s, end=write.end + offset_s, due=due)

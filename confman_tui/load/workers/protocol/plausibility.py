@@ -1,0 +1,165 @@
+"""Checks whether a worker's report or a master's plan can be true, once its fields are known to be within bounds.
+
+Workers with the token are trusted to report honest metrics. But a report about a future second, about nodes that are
+not the run's, or about another worker's writes would spoil the other workers' metrics, the verification and the files.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Collection
+from math import inf
+
+from locust.stats import bucket_response_time
+
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.load.metrics.second_counts import MAX_REQUESTS_PER_SECOND, MAX_TEXT_LENGTH, SecondCounts
+from confman_tui.load.run_model import RunPlan
+from confman_tui.load.workers.plan import WorkerShare
+from confman_tui.load.workers.protocol.envelope import Stats
+from confman_tui.load.workers.protocol.messages import SecondCounted, WritesReported, sanitize_text
+from confman_tui.settings.tiers import is_ours
+from confman_tui.settings.values import MAX_ENTRIES, MAX_PAYLOAD, MAX_RATE, MAX_USERS
+from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, WRITE_KINDS, OperationKind
+
+MAX_CLOCK_ERROR_S = 5.0
+"""Greatest error of a worker's clock after its correction, in seconds."""
+_MAX_SECONDS_AHEAD = 5
+_SPARE_SECONDS = 60
+_MAX_RUN_S = 2 * 86_400.0
+_MAX_SEEDED_KEYS = 2 * MAX_ENTRIES
+_MAX_NAMESPACES = 10_000
+_MAX_WORKERS = 128
+_MAX_WRITES_PER_S = 20_000
+"""More than a process can send."""
+
+
+class Implausible(Exception):
+    """A report can't be true; the text says why."""
+
+
+class WorkerReportChecker:
+    """Checks one worker's reports about one run, and raises `Implausible` for a report that can't be true."""
+
+    def __init__(self, share: WorkerShare, plan: RunPlan) -> None:
+        self._share = share
+        self._namespaces = frozenset(plan.namespaces)
+        self._key_space = plan.key_space
+        self._kinds = {Kind[kind.name] for kind in plan.workload.mix if kind in WRITE_KINDS}
+        self._match_own_key = re.compile(rf"key-{re.escape(share.token)}[0-9a-f]{{7}}").fullmatch
+        self._last_second_number = 0
+        self._writes = 0
+        self.requests = 0
+        """The requests in the worker's per-second counts so far."""
+        self.locust_requests = 0
+        """The requests in the worker's Locust statistics so far."""
+        self._locust_seconds: set[int] = set()
+        """The seconds that those statistics cover, on the worker's clock."""
+
+    def check_second(self, message: SecondCounted, began: float, at: float, nodes: Collection[str]) -> None:
+        """Check one second's counts, received at ``at``, of a run that began at ``began``."""
+        counts = message.counts
+        if not self._last_second_number < message.number <= at - began + _MAX_SECONDS_AHEAD:
+            raise Implausible("a second out of turn")
+        if not began - MAX_CLOCK_ERROR_S <= counts.start <= counts.end <= at + MAX_CLOCK_ERROR_S:
+            raise Implausible("a second of another time")
+        if not counts.by_node.keys() <= {"", *nodes}:
+            raise Implausible("requests to a node that is not the run's")
+        if not counts.worker_cpu.keys() | counts.worker_wait.keys() <= {self._share.name}:
+            raise Implausible("metrics of another worker")
+        marks = counts.read_marks
+        if len(marks) % 4 or any(marks[place] > marks[place + 1] for place in range(0, len(marks), 4)):
+            raise Implausible("reads of no time")
+        if any(sanitize_text(text) != text for _, _, text in counts.failures):
+            raise Implausible("an error text that can't be shown")
+        _check_sums(counts)
+        self._last_second_number = message.number
+        self.requests += counts.requests
+
+    def check_writes(self, message: WritesReported, began: float, at: float, nodes: Collection[str]) -> None:
+        """Check writes, received at ``at``, of a run that began at ``began``."""
+        self._writes += max(len(message.started), len(message.ended))
+        if self._writes > _MAX_WRITES_PER_S * (at - began + MAX_CLOCK_ERROR_S):
+            raise Implausible("more writes than a process can send")
+        earliest, latest, known = began - MAX_CLOCK_ERROR_S, at + MAX_CLOCK_ERROR_S, {"", *nodes}
+        if not all(earliest <= moment <= latest for moment in message.started):
+            raise Implausible("a write of another time")
+        for write in message.ended:
+            if not (
+                earliest <= write.start <= write.end <= latest
+                and (write.due is None or earliest <= write.due <= write.start + MAX_CLOCK_ERROR_S)
+            ):
+                raise Implausible("a write of another time")
+            if not self._may_write(write):
+                raise Implausible("a write that was not its own")
+            if write.node not in known:
+                raise Implausible("a write to a node that is not the run's")
+
+    def _may_write(self, write: Operation) -> bool:
+        if write.kind is Kind.PUT:
+            return write.namespace in self._namespaces and self._match_own_key(write.key) is not None
+        keys = self._key_space
+        return write.kind in self._kinds and keys is not None and keys.contains(write.namespace, write.key)
+
+    def stats(self, report: Stats, lasted_s: float) -> None:
+        """Check Locust's own statistics, ``lasted_s`` seconds into the run.
+
+        Locust stores a count for every second that a report names, by the worker's system clock, which may be wrong.
+        """
+        for entry in (*report["stats"], report["stats_total"]):
+            if any(bucket_response_time(taken) != taken for taken in entry["response_times"]):
+                raise Implausible("times that Locust does not count")
+            self._locust_seconds.update(entry["num_reqs_per_sec"], entry["num_fail_per_sec"])
+        if len(self._locust_seconds) > lasted_s + _SPARE_SECONDS:
+            raise Implausible("requests of more seconds than have passed")
+        self.locust_requests += report["stats_total"]["num_requests"]
+
+
+def _check_sums(counts: SecondCounts) -> None:
+    requests, failed = counts.requests, sum(counts.failures.values())
+    if requests > MAX_REQUESTS_PER_SECOND:
+        raise Implausible("more requests than a process can send")
+    by_kind, sums = Counter[OperationKind](), Counter[OperationKind]()
+    for sent in counts.by_node.values():
+        by_kind.update({kind: part.failed for kind, part in sent.items()})
+    for (kind, _cause, _text), count in counts.failures.items():
+        sums[kind] += count
+    ok = requests - failed
+    if counts.named or sums != by_kind or sum(counts.uncorrected.values()) not in (0, ok):
+        raise Implausible("requests that do not add up")
+    if sum(counts.redirects.values()) > counts.redirected or counts.redirected > requests:
+        raise Implausible("redirects that do not add up")
+
+
+def check_plan(plan: RunPlan, share: WorkerShare) -> None:
+    """Check a plan before a worker carries it out. Raises Implausible if no real master would send it."""
+    min_wait, max_wait = plan.wait_s
+    length = 0.0 if plan.duration_s is None else plan.duration_s
+    keys = plan.key_space
+    is_valid = (
+        1 <= plan.users <= MAX_USERS
+        and 0 <= length <= _MAX_RUN_S
+        and 0 <= plan.warmup_s <= _MAX_RUN_S
+        and bool(plan.workload.mix)
+        and all(0 < weight < inf for weight in plan.workload.mix.values())
+        and 0 <= min_wait <= max_wait <= _MAX_RUN_S
+        and all(1 <= size <= plan.payload_bytes and 0 < weight < inf for size, weight in plan.workload.value_sizes)
+        and (keys is not None or plan.workload.mix.keys() <= {OperationKind.GET, OperationKind.PUT})
+        and (keys is None or (1 <= keys.count <= MAX_KEYS and 0 <= keys.listed <= MAX_LIST_SIZE))
+        and (keys is None or (all(map(is_ours, keys.namespaces)) and re.fullmatch("[0-9a-f]{6}", keys.token)))
+        and 1 <= plan.payload_bytes <= MAX_PAYLOAD
+        and (plan.rate is None or 0 <= plan.rate <= MAX_RATE)
+        and 0 < plan.request_timeout_s <= _MAX_RUN_S
+        and 0 < plan.keepalive_s <= _MAX_RUN_S
+        and plan.csv_prefix is None
+        and not plan.workload.locustfile
+        and len(plan.keys) <= _MAX_SEEDED_KEYS
+        and len(plan.namespaces) <= _MAX_NAMESPACES
+        and 0 <= share.index < share.count <= _MAX_WORKERS
+        and 0 <= share.first_user <= MAX_USERS
+        and re.fullmatch("[0-9a-f]{5}", share.token) is not None
+        and len(share.name) <= MAX_TEXT_LENGTH
+    )
+    if not is_valid:
+        raise Implausible("a plan that no master makes")

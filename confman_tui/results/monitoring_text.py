@@ -1,0 +1,39 @@
+"""Describes read-only monitoring in one line: what it observed, and its polling intervals."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from confman_tui.cluster.health.model import Problem
+from confman_tui.cluster.watch_summary import WatchSummary
+from confman_tui.results.formatting import seconds
+
+WEEK_S = 6 * 86_400.0
+"""Up to this age, a weekday's name is unambiguous."""
+
+
+def since_text(began: float, now: float) -> str:
+    day, today = datetime.fromtimestamp(began), datetime.fromtimestamp(now)
+    if day.date() == today.date():
+        return f"since {day:%H:%M}"
+    return f"since {day:%A}" if now - began < WEEK_S else f"since {day:%Y-%m-%d}"
+
+
+def watch_headline(watched: WatchSummary, now: float) -> str:
+    """Return a line such as ``3 elections since Friday (2 spurious, 1 node gone), 12.10 s without a leader``."""
+    counts = {cause: count for cause, count in watched.elections.items() if count}
+    many = sum(counts.values())
+    causes = f" ({', '.join(f'{count} {cause.text}' for cause, count in counts.items())})" if many else ""
+    without = watched.total_leaderless_s(now)
+    leaderless = f"{seconds(without)} without a leader" if without else "never without a leader"
+    when = since_text(watched.began, now) if watched.began is not None else "so far"
+    if changes := len(watched.member_changes):
+        leaderless += f", {changes} membership change{'s' * (changes != 1)}"
+    down = [seen.finding.subject for seen in watched.health.seen if seen.finding.kind is Problem.MEMBER_DOWN]
+    were_down = f", {' and '.join(down)} {'was' if len(down) == 1 else 'were'} down" if down else ""
+    return f"{many or 'no'} election{'s' * (many != 1)} {when}{causes}, {leaderless}{were_down}"
+
+
+def polling_text(poll_s: float, alert_s: float, probe_s: float | None) -> str:
+    probe = "as needed" if probe_s is None else f"every {probe_s * 1000:g} ms" if probe_s else "off"
+    return f"polls every {poll_s * 1000:g} ms ({alert_s * 1000:g} ms during incidents), probe {probe}"

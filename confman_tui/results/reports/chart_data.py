@@ -1,0 +1,131 @@
+"""Prepares a run's data for the time charts: samples, leaders, terms, node states, downtime and incidents."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from functools import partial
+from itertools import cycle, groupby, starmap
+from math import ceil
+
+from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState, NodeView
+from confman_tui.history.stream_records import StreamSample
+from confman_tui.results.files.timeline_rows import Timeline, TimelineRow, merge_rows
+from confman_tui.results.formatting import one_line, short_node
+from confman_tui.results.graphs.model import Mark
+from confman_tui.results.model import Outage
+from confman_tui.results.timeline.roles import Roles
+from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, RunTimeline, outage_text
+from confman_tui.results.timeline.track import Track, V
+
+_BEFORE_S = 1.0
+"""Incidents this long before the first row are shown, since an outage may begin before the load."""
+MAX_ROWS_DRAWN = 900
+"""About a chart's width in units; beyond it, several seconds are merged into a point."""
+
+
+@dataclass(frozen=True, slots=True)
+class Span:
+    """A period in a lane."""
+
+    start_s: float
+    end_s: float
+    kind: str
+    """The CSS class for what it shows: ``node-1``, ``state-leader``, ``no-leader``, ``no-writes``."""
+    label: str
+    tip: str
+
+
+@dataclass(frozen=True, slots=True)
+class Lane:
+    """One row of periods."""
+
+    name: str
+    spans: tuple[Span, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class TimeChartData:
+    """A run's seconds and events; times are in seconds from the first row."""
+
+    origin: float
+    """The first row's time, in seconds since the epoch."""
+    length_s: float
+    rows: tuple[TimelineRow, ...]
+    """The rows to draw; for a long run, each covers several seconds."""
+    row_s: float
+    """Seconds covered by each row."""
+    lanes: tuple[Lane, ...]
+    gaps: tuple[Span, ...]
+    """Periods of write downtime."""
+    flags: tuple[Mark, ...]
+    """The incidents; each role is an `IncidentKind`."""
+    warmup_s: float
+    streams: tuple[StreamSample, ...] = ()
+    name: NodeNamer = short_node
+
+
+def time_chart_data(
+    timeline: Timeline, account: RunTimeline, outages: Sequence[Outage], happened: Sequence[Incident]
+) -> TimeChartData | None:
+    """Build the chart data; None if no times are known. Without events, node states come from the per-second rows."""
+    rows = timeline.rows
+    roles = account.roles if account.roles.nodes else _roles_from_rows(rows)
+    origin, end = (rows[0].at, rows[-1].end) if rows else (account.watched.began, roles.known_until)
+    if origin is None or end is None or end <= origin:
+        return None
+    # a repeated run's result has those of the earlier ones, too
+    since = origin - _BEFORE_S
+    gaps = tuple(_downtime_span(outage, origin, end, account.member_name) for outage in outages if outage.start > since)
+    writes = [Lane("writes", gaps)] if any(row.writes_ok for row in rows) or gaps else []
+    step = max(1, ceil(len(rows) / MAX_ROWS_DRAWN))
+    return TimeChartData(
+        origin=origin,
+        length_s=end - origin,
+        rows=rows if step == 1 else tuple(merge_rows(rows[at : at + step]) for at in range(0, len(rows), step)),
+        row_s=step,
+        lanes=(*_lanes(roles, origin, end, account.member_name), *writes),
+        gaps=gaps,
+        flags=tuple(Mark(one.at - origin, one_line(one.text, 200), one.kind) for one in happened if one.at > since),
+        warmup_s=sum(row.seconds for row in rows if row.warmup),
+        streams=tuple(account.streams),
+        name=account.member_name,
+    )
+
+
+def _roles_from_rows(rows: Sequence[TimelineRow]) -> Roles:
+    roles = Roles()
+    for row in rows:
+        roles.update(ClusterView(row.at, tuple(starmap(NodeView, row.states.items())), row.leader, row.term))
+    return roles
+
+
+def _lanes(roles: Roles, origin: float, end: float, name_of: NodeNamer) -> Iterator[Lane]:
+    names = [name_of(node) for node in roles.nodes]
+
+    def lane(name: str, track: Track[V], shown: Callable[[V], tuple[str, str, str]]) -> Lane:
+        """Build a lane, merging neighbours for which ``shown`` gives the same (kind, label, tooltip)."""
+        alike = ((look, [*some]) for look, some in groupby(track.between(origin, end), lambda one: shown(one[2])))
+        return Lane(name, tuple(Span(some[0][0] - origin, some[-1][1] - origin, *look) for look, some in alike))
+
+    def leads(node: str | None) -> tuple[str, str, str]:
+        name = name_of(node)
+        return (node_class(name, names), name, f"{name} leads") if node else ("no-leader", "", "no leader known")
+
+    def was(name: str, value: tuple[NodeState, int | None]) -> tuple[str, str, str]:
+        return f"state-{value[0]}", STATE_TEXT[value[0]], f"{name}: {STATE_TEXT[value[0]]}"
+
+    shades = cycle(("term-0", "term-1"))
+    yield lane("leader", roles.leader, leads)
+    yield lane("term", roles.term, lambda term: (next(shades), str(term), f"term {term}"))
+    yield from (lane(name, track, partial(was, name)) for name, track in zip(names, roles.nodes.values(), strict=True))
+
+
+def _downtime_span(outage: Outage, origin: float, end: float, name: NodeNamer) -> Span:
+    start_s, end_s = max(outage.start - origin, 0.0), min(outage.end, end) - origin
+    return Span(start_s, end_s, "no-writes", f"{outage.seconds:.2f} s", one_line(outage_text(outage, name), 200))
+
+
+def node_class(name: str, nodes: Sequence[str]) -> str:
+    """Return the CSS class of a node's colour."""
+    return f"node-{nodes.index(name)}" if name in nodes else "node-other"

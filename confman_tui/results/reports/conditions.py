@@ -1,0 +1,182 @@
+"""Describes for a report how a run was measured, with warnings and caveats about its results."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+from urllib.parse import urlsplit
+
+from confman_tui.results.formatting import one_line, seconds, short_node
+from confman_tui.results.monitoring_text import polling_text
+from confman_tui.results.reports.model import RunData
+from confman_tui.results.tables.model import Table
+from confman_tui.results.tables.run_tables import generator_table, run_table
+from confman_tui.results.tables.sentences import (
+    first_seconds_line,
+    generator_bound_line,
+    monitoring_load_line,
+    nodes_notes,
+    rate_note,
+    redirect_notes,
+    system_caveat_lines,
+    timeout_note,
+    unfollowed_redirects_note,
+    unsent_note,
+)
+
+_LOOPBACK = {"127.0.0.1", "localhost", "::1"}
+_LONG_GAP_S = 0.5
+_CONFMAN = "Confman"
+
+
+def section_of(document: Mapping[str, Any], name: str) -> Mapping[str, Any]:
+    """Return a nested object of a document; empty if it is missing or of another type."""
+    part = document.get(name)
+    return part if isinstance(part, Mapping) else {}
+
+
+def nodes_of(data: RunData) -> list[str]:
+    nodes = section_of(data.document, "cluster").get("nodes")
+    held = [node for node in nodes if isinstance(node, str)] if isinstance(nodes, list | tuple) else []
+    if not held and data.result is not None:
+        held = [node.node for node in data.result.outcome.by_node]
+    return [one_line(node, 120) for node in held[:9]]
+
+
+def _system(data: RunData) -> str:
+    """Return the system's name and version; Confman for runs that name none."""
+    system = section_of(data.document, "cluster").get("system")
+    return one_line(system, 40) if isinstance(system, str) and system else _CONFMAN
+
+
+def cluster_text(data: RunData) -> str:
+    nodes = nodes_of(data)
+    count = f"{len(nodes)} node{'s' * (len(nodes) != 1)}"
+    if section_of(data.document, "settings").get("demo") is True:
+        return f"{_system(data)} demo cluster" + f" of {count}" * bool(nodes)
+    if not nodes:
+        return _system(data)
+    more = f" and {len(nodes) - 1} more node{'s' * (len(nodes) != 2)}" if len(nodes) > 1 else ""
+    return f"{_system(data)} at {short_node(nodes[0])}{more}"
+
+
+def setup_tables(data: RunData) -> list[Table]:
+    result = data.result
+    own = [run_table(result), generator_table(result.generator)] if result is not None else []
+    return [*own[:1], _settings_table(data), _machine_table(data), *own[1:]]
+
+
+def _settings_table(data: RunData) -> Table:
+    settings, cluster = section_of(data.document, "settings"), section_of(data.document, "cluster")
+    timeouts = settings.get("demo") is True and settings.get("demo_election_timeout_ms")
+    use = data.result.watch if data.result is not None else None
+    return Table.of_pairs(
+        "Settings",
+        ("system", cluster.get("system")),
+        ("nodes", ", ".join(map(short_node, nodes_of(data)))),
+        ("cluster ID", cluster.get("cluster_id")),
+        ("members at the end", _members(cluster.get("members"))),
+        (
+            "leader at the end",
+            (led := cluster.get("leader"))
+            and short_node(str(led)) + f", term {cluster.get('term')}" * (cluster.get("term") is not None),
+        ),
+        ("certificates", cluster.get("insecure") is True and "not verified (--insecure)"),
+        *((name, settings.get(name)) for name in ("consistency", "writes", "verify", "workers", "expect_workers")),
+        ("election timeout", isinstance(timeouts, list | tuple) and f"{'–'.join(map(str, timeouts))} ms"),
+        ("heartbeat", timeouts and (heartbeat := settings.get("demo_heartbeat_ms")) and f"{heartbeat} ms"),
+        ("added round-trip time", timeouts and (rtt := settings.get("demo_rtt_ms")) and f"{rtt} ms"),
+        ("watch", use and polling_text(use.pace.poll_s, use.pace.poll_alert_s, use.pace.probe_s)),
+        (
+            "monitoring added",
+            use and f"{use.polls:,} polls, {use.probe_writes:,} probe writes, {use.scrapes:,} scrapes",
+        ),
+        ("run", data.id),
+    )
+
+
+def _members(members: object) -> str:
+    return ", ".join(
+        f"{member.get('name')} ({'voter' if member.get('voter') else 'learner'}"
+        f"{'' if member.get('endpoint') else ', not observed'})"
+        for member in (members if isinstance(members, list) else ())
+        if isinstance(member, Mapping)
+    )
+
+
+def _machine_table(data: RunData) -> Table:
+    machine, versions = section_of(data.document, "machine"), section_of(data.document, "versions")
+    cores, usable, memory = map(machine.get, ("cpu_count", "cpu_usable", "memory_bytes"))
+    return Table.of_pairs(
+        "Machine and versions",
+        ("processor", machine.get("cpu_model")),
+        ("cores", cores if usable in (None, cores) else f"{usable} of {cores} usable"),
+        ("memory", isinstance(memory, int | float) and 0 < memory < 1e18 and f"{memory / 2**30:.1f} GiB"),
+        ("system", " ".join(str(machine[name]) for name in ("system", "kernel", "architecture") if machine.get(name))),
+        *(pair for pair in list(versions.items())[:20] if pair[0] != "platform"),
+    )
+
+
+def warnings_of(data: RunData) -> list[str]:
+    """Return the problems that make the results much less reliable."""
+    found = list(data.problems)
+    if not data.complete:
+        found.append("The run was cut off: these are the results saved until then.")
+    if data.timeline.skipped:
+        found.append(f"{data.timeline.skipped:,} seconds of the timeline can't be read and are left out.")
+    result = data.result
+    if result is None:
+        return found
+    outcome = result.outcome
+    if outcome.invalid:
+        found.append(f"Invalid: {outcome.invalid}")
+    if outcome.stopped_early:
+        found.append(f"It was stopped early, after {seconds(result.duration_s)}.")
+    elif result.note:
+        found.append(result.note)
+    if result.generator_bound is not None:
+        found.append(generator_bound_line(result.name, result.generator_bound))
+    if outcome.not_started:
+        found.append(f"{outcome.not_started:,} requests were scheduled but never sent, and are not in the results.")
+    return [one_line(text, 400) for text in found]
+
+
+def caveats_of(data: RunData) -> list[str]:
+    result = data.result
+    found: list[str] = []
+    nodes = nodes_of(data)
+    is_demo = section_of(data.document, "settings").get("demo") is True
+    if is_demo and _system(data).startswith(_CONFMAN) and (result is None or result.fsync is not None):
+        found.append("The demo cluster shows how elections behave, not how fast Confman is.")
+    if nodes and not data.monitoring_headline and all(_host(node) in _LOOPBACK for node in nodes):
+        found.append("Nodes and load shared one machine: they competed for CPU.")
+    if result is None:
+        return found
+    found += system_caveat_lines([result])
+    found.append("Latencies are those of successful requests; failed requests are only counted.")
+    longest = max((election.without_writes_s or 0.0 for election in result.elections), default=0.0)
+    if result.rate is None and longest >= _LONG_GAP_S:
+        found.append(
+            f"Closed loop: in the {longest:.2f} s of write downtime each user waited for its response, so the "
+            "percentiles understate the outage (coordinated omission); --rate corrects for that."
+        )
+    if len(result.repeats) < 2 and data.series is None:
+        found.append("A single run does not show run-to-run variance: use --repeat 5.")
+    texts = (
+        timeout_note(result),
+        unfollowed_redirects_note(result),
+        *nodes_notes(result),
+        rate_note(result),
+        unsent_note(result),
+    )
+    texts = (*texts, *redirect_notes(result), first_seconds_line(result), monitoring_load_line(result))
+    found += [text for text in texts if text]
+    named = (result.name, result.catalogue_name)
+    return [one_line(text if text.startswith(named) else text[:1].upper() + text[1:], 400) for text in found]
+
+
+def _host(node: str) -> str:
+    try:
+        return urlsplit(node).hostname or ""
+    except ValueError:
+        return ""

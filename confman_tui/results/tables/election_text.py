@@ -1,0 +1,102 @@
+"""Formats a run's elections and other incidents as tables and lines."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from math import inf
+
+from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.results.election_causes import cause_counts_text
+from confman_tui.results.formatting import (
+    NOTHING,
+    clock_time,
+    hundredths,
+    short_node,
+)
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.tables.model import NO_TABLE, Table
+from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, election_cause_text, incidents_of
+
+STEP_NAMES = {
+    "lost_s": "leader lost",
+    "detected_s": "detected",
+    "claim_s": "leader named",
+    "serving_s": "elected",
+    "agree_s": "agreed",
+    "first_write_s": "write ok",
+    "recover90_s": "90 % rate",
+}
+"""The one name of each election step, by its field of `Election`."""
+STEPS = tuple((field, name) for field, name in STEP_NAMES.items() if field not in ("detected_s", "agree_s"))
+"""(field, name) of the steps that an election's bar shows."""
+
+
+def term_text(election: Election, to: str = " to ") -> str:
+    """Return ``6 to 7``, or only ``7`` if the leader stayed."""
+    if election.term_after is None:
+        return NOTHING
+    if election.stalled:
+        return str(election.term_after)
+    return f"{election.term_before}{to}{election.term_after}"
+
+
+def step_ends(election: Election) -> dict[int, float]:
+    """Return the end of each observed step by its index in `STEPS`, in seconds from the election's origin.
+
+    Earlier steps are capped at the first write, which can be acknowledged before a poll shows the new leader.
+    """
+    first = inf if election.first_write_s is None else election.first_write_s
+    seen = [(place, end) for place, step in enumerate(STEPS) if (end := getattr(election, step[0])) is not None]
+    return {place: end if STEPS[place] is STEPS[-1] else min(end, first) for place, end in seen}
+
+
+def short_cause(election: Election, name: NodeNamer = short_node) -> str:
+    """Return a label such as ``kill :6100``, ``:6100 gone`` or ``spurious, :6100``."""
+    if election.fault is not None:
+        return f"{election.fault.kind} {name(election.fault.node)}"
+    if election.cause in (ElectionCause.SPURIOUS, ElectionCause.TRANSFER, ElectionCause.PARTITION):
+        return f"{election.cause}, {name(election.old_leader)}"
+    return f"{name(election.old_leader)} {'gone' if election.cause is ElectionCause.NODE_GONE else 'lost'}"
+
+
+def election_lines(results: Sequence[ScenarioResult], *, if_none: bool = True) -> list[str]:
+    """Return the election counts and each scenario's incidents; with ``if_none``, even if nothing happened."""
+    held = [one for result in results for one in result.elections if not one.stalled]
+    # Results of stock Locust (recognized by their unknown entries) have no elections.
+    watched = any(result.entries_before >= 0 for result in results)
+    lines = [f"elections: {cause_counts_text(held) or len(held) or 'none'}"] * watched
+    for result in results:
+        began = result.repeats[0].started if result.repeats else result.outcome.started
+        lines += [f"  {result.name}, {one.at - began:.2f} s: {one.text}" for one in incidents_of(result)]
+    return lines if if_none or held or len(lines) > watched else []
+
+
+def incidents_table(happened: Sequence[Incident], began: float) -> Table:
+    return Table.of_pairs("What happened", *((f"{one.at - began:.2f} s", one.text) for one in happened))
+
+
+def elections_table(elections: Sequence[Election], name: NodeNamer = short_node) -> Table:
+    fields = {words: field for field, words in STEP_NAMES.items() if field != "detected_s"}
+    rows = [
+        (
+            *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one, name)),
+            *(name(one.new_leader) + " again" * one.stalled, term_text(one, " → ")),
+            *(hundredths(getattr(one, field)) for field in fields.values()),
+            NOTHING if (gap := one.without_writes_s) is None else f"{gap:.2f} ± {one.write_uncertainty_s:.2f}",
+            hundredths(one.client_stall_s),
+            NOTHING if one.writes_missed is None else f"{one.writes_missed:,.0f}",
+        )
+        for one in elections
+    ]
+    notes = [
+        "Seconds from the fault (or from when the old leader was last seen healthy); 90 % rate: throughput is back."
+    ]
+    if any(election.writes_from_poll for election in elections):
+        notes.append("Without writes in flight, write downtime counts from the last healthy poll.")
+    notes += [
+        f"{row[0]}, {election_cause_text(one)}"
+        for row, one in zip(rows, elections, strict=True)
+        if one.evidence and not one.fault
+    ]
+    heading = ("at", "cause", "new leader", "term", *fields, "write downtime", "client stall", "writes missed")
+    return Table("Elections", heading, rows, notes, texts=4) if rows else NO_TABLE

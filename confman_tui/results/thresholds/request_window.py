@@ -1,0 +1,120 @@
+"""Collects requests of one kind over a whole run, or over its last seconds. Pure."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import deque
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import accumulate
+from operator import mul
+
+from confman_tui.core.percentiles import nearest_rank
+from confman_tui.load.metrics.histogram import LatencyCounts
+from confman_tui.load.run_model import OperationSample, SecondSample
+from confman_tui.results.thresholds.grammar import Threshold
+from confman_tui.results.thresholds.metrics import NamedRequests, Selection, kinds_of
+
+SLACK_S = 0.5
+"""The minimum sample length, and the tolerance of a window's length: samples end late, and the last is cut off."""
+_BUCKET_BITS = 9
+"""A bucket is 512 µs wide."""
+
+
+class RequestWindow:
+    """Request statistics over the last ``window_s`` seconds or (None) the whole run, shared by its thresholds."""
+
+    def __init__(self, of: Selection, window_s: int | None, thresholds: Iterable[Threshold]) -> None:
+        thresholds = tuple(thresholds)
+        self.ok = self.failed = 0
+        self.seconds = 0.0
+        self.filled = window_s is None
+        """Whether the samples span the whole window."""
+        self._of = of
+        self._window_s = window_s
+        self._percents = sorted({one.rank for one in thresholds if one.rank is not None})
+        self._averaged = any(one.aggregation == "avg" for one in thresholds)
+        self._whole, self._window = LatencyCounts(), _WindowCounts()
+        self._samples: deque[SecondSample] = deque()
+        self._sum = 0
+        self._percentiles: dict[float, int] = {}
+
+    def add(self, sample: SecondSample) -> bool:
+        """Add the next sample; return False if it is too short to count in a window."""
+        if self._window_s is None:
+            self._accumulate(sample, 1)
+            self.seconds += sample.end - sample.start
+        elif sample.end - sample.start < SLACK_S:
+            return False
+        else:
+            self._accumulate(sample, 1)
+            self._samples.append(sample)
+            begins = sample.end - self._window_s
+            while self._samples[0].start < begins - SLACK_S and len(self._samples) > 1:
+                self._accumulate(self._samples.popleft(), -1)
+            self.seconds = sample.end - self._samples[0].start
+            self.filled = self._samples[0].start <= begins + SLACK_S
+        counts = self._whole if self._window_s is None else self._window
+        found = counts.nearest_ranks(self._percents) if self.ok and self._percents else []
+        self._percentiles = dict(zip(self._percents, found, strict=False))
+        return True
+
+    def _accumulate(self, second: SecondSample, times: int) -> None:
+        """Add (1) or remove (-1) a second."""
+        of = self._of
+        part = (
+            OperationSample.merged(of.matching_rows(second.named))
+            if isinstance(of, NamedRequests)
+            else second.combined(kinds_of(of))
+        )
+        latencies = part.latencies
+        self.ok += times * part.ok
+        self.failed += times * part.failed
+        if self._averaged:
+            self._sum += times * sum(map(mul, latencies.keys(), latencies.values()))
+        if self._percents:
+            if self._window_s is None:
+                self._whole.add(latencies)
+            else:
+                self._window.add(latencies, times)
+
+    def mean(self) -> float:
+        """Return the mean latency in µs."""
+        return self._sum / self.ok
+
+    def percentile(self, percent: float) -> float | None:
+        """Return one of the thresholds' percentiles, in µs."""
+        return self._percentiles.get(percent)
+
+
+class _WindowCounts:
+    """Latency counts that support removal and exact percentiles. Coarse buckets narrow each percentile's search."""
+
+    def __init__(self) -> None:
+        self._counts: dict[int, int] = {}
+        self._buckets: dict[int, int] = {}
+
+    def add(self, latencies: Mapping[int, int], times: int = 1) -> None:
+        """Count values, or remove them (-1)."""
+        # in line: this holds up the load of this process
+        counts, buckets = self._counts, self._buckets
+        for took, count in latencies.items():
+            bucket = took >> _BUCKET_BITS
+            buckets[bucket] = buckets.get(bucket, 0) + times * count
+            if left := counts.get(took, 0) + times * count:
+                counts[took] = left
+            else:
+                del counts[took]
+
+    def nearest_ranks(self, percents: Sequence[float]) -> list[int]:
+        buckets = sorted(self._buckets)
+        not_greater = list(accumulate(map(self._buckets.__getitem__, buckets)))
+        found = []
+        for percent in percents:
+            rank = nearest_rank(percent, not_greater[-1])
+            at = bisect_left(not_greater, rank)
+            took = buckets[at] << _BUCKET_BITS
+            rank -= not_greater[at - 1] if at else 0
+            while (rank := rank - self._counts.get(took, 0)) > 0:
+                took += 1
+            found.append(took)
+        return found

@@ -1,0 +1,108 @@
+"""Session events about the cluster, which are saved with a run and build its `RunTimeline`.
+
+All times are seconds since the epoch on the program's steady clock (`confman_tui.core.clock`).
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from confman_tui.cluster.elections import Election, Fault, WriteWindow
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding
+from confman_tui.cluster.states import ClusterView, Fact
+from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.history.stream_records import StreamSample
+
+
+@dataclass(frozen=True, slots=True)
+class ClusterChanged:
+    """The view of the cluster after a poll. A gauge: newer ones replace older ones."""
+
+    view: ClusterView
+    loop_lag_s: float
+    """The last delay of a timer on the session's own loop, in seconds."""
+    news: bool = True
+    """Whether the leader, a term or a state has changed since the previous event, and not only latencies."""
+
+
+@dataclass(frozen=True, slots=True)
+class HealthChanged:
+    """The cluster's health was assessed."""
+
+    health: ClusterHealth
+    news: bool = True
+    """Whether a finding or a role has changed since the previous event, and not only numbers."""
+    raised: tuple[HealthFinding, ...] = ()
+    cleared: tuple[HealthFinding, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class FactObserved:
+    """A poll observed a change in the cluster. Each change is reported once."""
+
+    fact: Fact
+
+
+@dataclass(frozen=True, slots=True)
+class WritesAcknowledged:
+    """Acknowledged writes since the last such event, from the scenario and the probe alike; about 5 times a second."""
+
+    counts: tuple[tuple[float, int], ...]
+    """(start of a slot of 50 ms, acknowledgements in it), in order, empty slots left out."""
+    at: float
+    open_window: WriteWindow | None = None
+    """The write downtime in progress, if any."""
+
+
+@dataclass(frozen=True, slots=True)
+class WindowClosed:
+    """A period of write downtime has ended."""
+
+    window: WriteWindow
+
+
+@dataclass(frozen=True, slots=True)
+class FaultCaused:
+    """This program caused or ended a fault."""
+
+    fault: Fault
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionMeasured:
+    """An election was measured. Emitted again when the 90 % recovery time or more of its cause is known."""
+
+    election: Election
+    explained: bool = False
+    """Only the evidence for its cause is new."""
+    freed: bool = False
+    """Only `Election.stuck_writes`, the count of stalled writes, is new."""
+    stall_ended: bool = False
+    """Only its client stall is new."""
+
+
+@dataclass(frozen=True, slots=True)
+class ReturnMeasured:
+    """A failed node has caught up, or waiting for it has ended. Emitted again when the recovery's cost is known."""
+
+    returned: NodeRecovery
+
+
+@dataclass(frozen=True, slots=True)
+class StreamsSampled:
+    """A second of a run with watchers or leases has ended."""
+
+    sample: StreamSample
+
+
+ClusterEvent = (
+    ClusterChanged
+    | HealthChanged
+    | FactObserved
+    | WritesAcknowledged
+    | WindowClosed
+    | FaultCaused
+    | ElectionMeasured
+    | ReturnMeasured
+    | StreamsSampled
+)

@@ -1,0 +1,109 @@
+"""Tracks the leader, the term and each node's state over time, in epoch seconds on the steady clock."""
+
+from __future__ import annotations
+
+from collections import deque
+from copy import copy
+from dataclasses import dataclass, replace
+
+from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState
+from confman_tui.results.timeline.track import Track
+
+MAX_RECORDS = 5_000
+"""How many of the latest faults, elections and other records are retained, per kind."""
+
+
+@dataclass(frozen=True, slots=True)
+class LeadershipStart:
+    """From this moment on, another node leads, or the same one in another term."""
+
+    at: float
+    node: str
+    term: int | None
+
+
+class Roles:
+    """The history of Raft roles, built from cluster views and from facts, whose times are more exact."""
+
+    def __init__(self) -> None:
+        self.known_until: float | None = None
+        """The time of the latest view."""
+        self.leader: Track[str | None] = Track()
+        """The leader's base URL; None while no node led."""
+        self.term: Track[int] = Track()
+        """The highest term seen."""
+        self.nodes: dict[str, Track[tuple[NodeState, int | None]]] = {}
+        """Each node's state and term, by base URL."""
+        self.leader_of: dict[int, str] = {}
+        """By term, the last node that was seen to lead it."""
+        self._changes: deque[LeadershipStart] = deque(maxlen=MAX_RECORDS)
+        self._last_leader_and_term: tuple[str, int | None] | None = None
+        self._term_lags = False
+        """Whether the latest leader was reported with its predecessor's term."""
+
+    def copy(self) -> Roles:
+        kept = copy(self)
+        for name in ("leader", "term", "leader_of", "_changes"):
+            setattr(kept, name, getattr(self, name).copy())
+        kept.nodes = {node: track.copy() for node, track in self.nodes.items()}
+        return kept
+
+    def update(self, news: ClusterView | Fact) -> None:
+        match news:
+            case ClusterView():
+                self._apply_view(news)
+            case Fact(FactKind.TERM_ADVANCED, at, term=int(term)):
+                self.term.set(at, term)
+            case Fact(FactKind.LEADER_LOST, at):
+                self.leader.set(at, None)
+            case Fact(FactKind.LEADER_SERVING, at, str(node)):
+                self.leader.set(at, node)
+                self._record_leader_change(LeadershipStart(at, node, news.term))
+
+    def _record_leader_change(self, change: LeadershipStart) -> None:
+        """Record a new leader. After a transfer, etcd briefly reports it with the old term; that is one change."""
+        before, now = self._last_leader_and_term, (change.node, change.term)
+        if before == now:
+            return
+        if before is not None:
+            if self._term_lags and before[0] == change.node:
+                change = replace(change, at=self._changes.pop().at)
+            self._changes.append(change)
+        self._term_lags = before is not None and change.term is not None and before[1] == change.term
+        if self._term_lags:
+            self._last_leader_and_term = now
+        else:
+            self._set_leader(*now)
+
+    def _apply_view(self, view: ClusterView) -> None:
+        since = view.leader_since
+        for node in view.nodes:
+            track = self.nodes.setdefault(node.node, Track())
+            if node.state is not NodeState.UNKNOWN and (last := track.last) != (node.state, node.term):
+                # If the state changed, the time when it began; if only the term changed, now.
+                began = node.since if last is None or last[0] is not node.state else None
+                track.set(min(began or view.at, view.at), (node.state, node.term))
+                if view.leader is None and node.node == self.leader.last:
+                    since = began  # the poll that showed the loss may have ended much later
+        if self.leader.last != view.leader or not self.leader:
+            self.leader.set(min(since or view.at, view.at), view.leader)
+        if view.leader is not None and self._last_leader_and_term is None:
+            self._set_leader(view.leader, view.term)  # a saved run begins long after its first leader was seen to serve
+        if view.term is not None and self.term.last != view.term:
+            self.term.set(view.at, view.term)
+        self.known_until = max(self.known_until or view.at, view.at)
+
+    def _set_leader(self, node: str, term: int | None) -> None:
+        self._last_leader_and_term = (node, term)
+        if term is not None:
+            self.leader_of[term] = node
+        if len(self.leader_of) > MAX_RECORDS:
+            del self.leader_of[next(iter(self.leader_of))]
+
+    def states(self, node: str, start: float, end: float) -> list[tuple[float, float, tuple[NodeState, int | None]]]:
+        """Return (start, end, (state, term)) of a node within the interval, as far as known."""
+        return self.nodes[node].between(start, min(end, self.known_until or start)) if node in self.nodes else []
+
+    def changes(self, start: float, end: float) -> tuple[LeadershipStart, ...]:
+        """Return the leader changes within the interval, without the first leader seen."""
+        return tuple(change for change in self._changes if start <= change.at < end)

@@ -1,0 +1,349 @@
+"""The timeline of a run: what happened to its cluster, in order, built from live or recorded events."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import deque
+from collections.abc import Callable, Iterator, Sequence
+from copy import copy
+from dataclasses import dataclass, replace
+from enum import StrEnum
+from itertools import takewhile
+
+from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteWindow
+from confman_tui.cluster.states import Fact
+from confman_tui.cluster.watch_summary import WatchSummary
+from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.history.stream_records import StreamSample, append_bounded
+from confman_tui.results.formatting import one_line, short_node
+from confman_tui.results.model import Outage, ScenarioResult
+from confman_tui.results.timeline.cluster_events import (
+    ClusterChanged,
+    ElectionMeasured,
+    FactObserved,
+    FaultCaused,
+    HealthChanged,
+    ReturnMeasured,
+    StreamsSampled,
+    WindowClosed,
+    WritesAcknowledged,
+)
+from confman_tui.results.timeline.roles import MAX_RECORDS, Roles
+from confman_tui.settings.fault_kinds import ALL_FAULTS, format_fault
+
+NodeNamer = Callable[[str | None], str]
+"""Maps a node's base URL (None for an unknown node) to its display name."""
+_CONFIRM_END_WITHIN_S = 1.0
+"""An outage whose end is not confirmed within this time is dropped."""
+_FAULT_TOLERANCE_S = 1.0
+"""A fault explains an outage that began within this time of it, since requests may be in flight or late."""
+
+
+class RunTimeline:
+    """Collects faults, elections, recoveries and write downtime from session events, in bounded memory."""
+
+    def __init__(self) -> None:
+        self.faults: deque[Fault] = deque(maxlen=MAX_RECORDS)
+        self.elections: list[Election] = []
+        self.returns: list[NodeRecovery] = []
+        self.windows: deque[WriteWindow] = deque(maxlen=MAX_RECORDS)
+        """Finished periods of write downtime."""
+        self.streams: list[StreamSample] = []
+        self.watched = WatchSummary()
+        self.roles = Roles()
+        self._open: WriteWindow | None = None
+        self._ending: WriteWindow | None = None
+        """Downtime that an acknowledgement has ended, until `WindowClosed` gives its exact length."""
+        self._abandoned: deque[WriteWindow] = deque(maxlen=MAX_RECORDS)
+        """Downtime that was still open when write attempts ceased, cut off at that moment."""
+
+    def copy(self) -> RunTimeline:
+        kept = copy(self)
+        for name in ("faults", "windows", "streams", "watched", "roles", "_abandoned"):
+            setattr(kept, name, getattr(self, name).copy())
+        return kept
+
+    def add_event(self, event: object) -> None:
+        match event:
+            case FaultCaused(fault):
+                self.faults.append(fault)
+            case ElectionMeasured(new):
+                self.watched.take(new)
+                known = [one for one in self.elections if one.origin != new.origin]
+                self.elections = sorted([*known, new], key=lambda one: one.origin)[-MAX_RECORDS:]
+            case ReturnMeasured(back):
+                others = [one for one in self.returns if (one.node, one.at) != (back.node, back.at)]
+                self.returns = sorted([*others, back], key=lambda one: one.at)[-MAX_RECORDS:]
+            case WindowClosed(window):
+                self.windows.append(window)
+                self._ending = None
+                if self._open is not None and self._open.start <= window.start:
+                    self._abandoned.append(replace(self._open, end=window.start))
+                    self._open = None
+                self._drop_abandoned_within(window)
+            case WritesAcknowledged():
+                self._add_acknowledgements(event)
+            case HealthChanged(health):
+                self.watched.health.add(health)
+            case StreamsSampled(sample):
+                append_bounded(self.streams, sample)
+            case FactObserved(fact):
+                self.roles.update(fact)
+                self.watched.take(fact)
+            case ClusterChanged(view):
+                self.watched.take(view)
+                self.roles.update(view)
+
+    def extend_to(self, end: float) -> None:
+        """Extend the last node states and health findings to ``end``, since monitoring records only changes."""
+        if (view := self.watched.view) is not None and view.at < end:
+            self.roles.update(replace(view, at=end))
+        if (health := self.watched.health.latest) is not None and health.at < end:
+            self.watched.health.add(replace(health, at=end))
+
+    def member_name(self, node: str | None) -> str:
+        """Return the node's member name, or its address if it has no unique name."""
+        members = health.members if (health := self.watched.health.latest) is not None else ()
+        name = next((member.name for member in members if node and member.endpoint == node), "")
+        is_its_own = name and ":" not in name and sum(member.name == name for member in members) == 1
+        return one_line(name, 60) if is_its_own else short_node(node)
+
+    def _add_acknowledgements(self, event: WritesAcknowledged) -> None:
+        before, self._open = self._open, event.open_window
+        if self._ending is not None and event.at - (self._ending.end or event.at) > _CONFIRM_END_WITHIN_S:
+            self._ending = None
+        if self._open is not None:
+            self._drop_abandoned_within(self._open)
+        elif before is not None and event.counts:
+            self._ending = replace(before, end=event.counts[0][0])
+        elif before is not None:
+            self._abandoned.append(replace(before, end=event.at))
+
+    def _drop_abandoned_within(self, window: WriteWindow) -> None:
+        """Forget downtime that was abandoned too early: a write was in flight all the time."""
+        while self._abandoned and self._abandoned[-1].start >= window.start - _FAULT_TOLERANCE_S:
+            self._abandoned.pop()
+
+    def faults_between(self, start: float, end: float) -> tuple[Fault, ...]:
+        return tuple(fault for fault in self.faults if start <= fault.at < end)
+
+    def outages(self, began: float, ended: float, now: float | None = None) -> tuple[Outage, ...]:
+        """Return the outages that overlap the interval, uncut and in order. Open ones last until ``now`` or
+        ``ended``."""
+        now = ended if now is None else now
+        unsettled = filter(None, (*self._abandoned, self._ending, self._open))
+        windows = (*self.windows, *(replace(one, end=None) if (one.end or now) > now else one for one in unsettled))
+        found = (self._outage(one, now) for one in windows if (one.end or now) > began and one.start < ended)
+        return tuple(sorted(found, key=lambda one: one.start))
+
+    def _outage(self, window: WriteWindow, now: float) -> Outage:
+        end = window.end or max(now, window.start)
+        start = window.start if window.seconds is None else end - window.seconds
+        before = self.elections[: bisect_left(self.elections, end, key=lambda one: one.origin)]
+        inside = [*takewhile(lambda one: elected_at(one) > window.start, reversed(before))][::-1]
+        fault, cause = None, ""
+        if inside:
+            fault = next((one.fault for one in inside if one.fault is not None), None)
+            cause = next(filter(None, map(election_cause_text, inside)), "") if fault is None else ""
+        else:
+            near = [
+                one
+                for one in self.faults_between(start - _FAULT_TOLERANCE_S, start + _FAULT_TOLERANCE_S)
+                if one.kind in ALL_FAULTS
+            ]
+            fault = near[-1] if near else None
+            if window.stood_still_s > (end - start) / 2:
+                cause = "not caused by the cluster: this program was stalled"
+        return Outage(start, end - start, window.uncertainty_s, fault, cause, lasting=window.end is None)
+
+    def interruptions(self, start: float, end: float, now: float) -> list[tuple[float, float, float]]:
+        """Return (start, end, seconds) of the merged leaderless or write-downtime periods that overlap the interval.
+
+        ``seconds`` is the period's longest outage, or else its leaderless time, and is not cut to the interval.
+        """
+        spans = [(one.start, one.end, one.seconds) for one in self.outages(start, end, now)]
+        earliest = min(start, spans[0][0]) if spans else start
+        led = self.roles.leader.between(earliest - 3600.0, self.roles.known_until or start)
+        joined: list[tuple[float, float, float]] = []
+        for begin, stop, seconds in sorted([*spans, *((at, to, 0.0) for at, to, leader in led if leader is None)]):
+            if joined and begin <= joined[-1][1]:
+                joined[-1] = (joined[-1][0], max(joined[-1][1], stop), max(joined[-1][2], seconds))
+            elif stop > begin:
+                joined.append((begin, stop, seconds))
+        return [(at, to, seconds or to - at) for at, to, seconds in joined if to > start and at < end]
+
+
+def elected_at(election: Election) -> float:
+    """Return when the new leader was first seen to lead or, without a winner, the time of the last step seen."""
+    steps = (election.serving_s, election.claim_s, election.term_s, election.lost_s)
+    return election.origin + next((after for after in steps if after is not None), 0.0)
+
+
+def outages_by_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:
+    """Derive outages for results of early versions, which measured write downtime only during elections."""
+    return tuple(
+        Outage(
+            start=one.origin + (one.first_write_s or one.without_writes_s) - one.without_writes_s,
+            seconds=one.without_writes_s,
+            uncertainty_s=one.write_uncertainty_s,
+            fault=one.fault,
+            cause="" if one.fault is not None else election_cause_text(one),
+        )
+        for one in elections
+        if one.without_writes_s is not None
+    )
+
+
+# -- incidents and their texts
+
+
+class IncidentKind(StrEnum):
+    """The category of an entry in a run's timeline."""
+
+    FAULT = "fault"
+    LOST = "lost"
+    ELECTION = "election"
+    OUTAGE = "outage"
+    RETURN = "return"
+    LOAD = "load"
+    """The rate was changed, or the generator became the limit."""
+    OTHER = "other"
+    """Writes stalled, or a fault command took effect."""
+
+
+@dataclass(frozen=True, slots=True)
+class Incident:
+    """One entry in a run's timeline, such as a fault, an election or a recovery."""
+
+    at: float
+    kind: IncidentKind
+    text: str
+
+
+def incidents_of(result: ScenarioResult, name: NodeNamer = short_node) -> tuple[Incident, ...]:
+    return tuple(sorted(_unsorted_incidents(result, name), key=lambda one: one.at))
+
+
+def _unsorted_incidents(result: ScenarioResult, name: NodeNamer) -> Iterator[Incident]:
+    started = result.outcome.started
+    for one in result.faults:
+        fault = Fault(one.kind, one.node, started - result.warmup_s + one.offset_s, one.by, one.amount, peer=one.peer)
+        missed = f" was not possible: {one.not_done}" if one.not_done else ""
+        yield Incident(fault.at, IncidentKind.FAULT, fault_text(fault, name) + missed)
+        if one.returned_early_s is not None:
+            at = fault.at - one.offset_s + one.returned_early_s
+            yield Incident(at, IncidentKind.OTHER, f"{name(one.node)} returned early, before the fault was undone")
+        if (ran := one.command) is not None:
+            for after_s, words in ((ran.returned_s, ran.problem or "returned"), (ran.seen_s, "took effect")):
+                if after_s is not None:
+                    yield Incident(
+                        fault.at - one.offset_s + after_s, IncidentKind.OTHER, f"the command {words}: {ran.line}"
+                    )
+    for changed in result.rate_changes:
+        yield Incident(started + changed.after_s, IncidentKind.LOAD, f"rate {changed.rate:g}/s")
+    if (bound := result.generator_bound) is not None and bound.since is not None:
+        yield Incident(bound.since, IncidentKind.LOAD, f"generator-bound: {bound.reason}")
+    yield from cluster_incidents(result.elections, result.outages, result.returns, name)
+    yield from membership_incidents(result.membership_changes)
+
+
+def membership_incidents(changes: Sequence[Fact]) -> Iterator[Incident]:
+    return (Incident(fact.at, IncidentKind.OTHER, fact.detail) for fact in changes)
+
+
+def cluster_incidents(
+    elections: Sequence[Election],
+    outages: Sequence[Outage],
+    returns: Sequence[NodeRecovery],
+    name: NodeNamer = short_node,
+) -> Iterator[Incident]:
+    """Yield unsorted incidents for elections, outages and recoveries."""
+    for election in elections:
+        if election.lost_s is not None:
+            yield Incident(
+                election.origin + election.lost_s, IncidentKind.LOST, f"{name(election.old_leader)} lost as leader"
+            )
+        yield Incident(elected_at(election), IncidentKind.ELECTION, election_text(election, name))
+        if election.stuck_writes:
+            yield Incident(
+                election.origin + (election.first_write_s or 0.0),
+                IncidentKind.OTHER,
+                stalled_writes_text(election, name),
+            )
+    for outage in outages:
+        yield Incident(outage.start, IncidentKind.OUTAGE, outage_text(outage, name))
+    for back in returns:
+        yield Incident(back.at + (back.total_s or 0.0), IncidentKind.RETURN, recovery_text(back, name))
+
+
+def fault_text(fault: Fault, name: NodeNamer = short_node) -> str:
+    node, peer = name(fault.node) if fault.node else "a node", fault.peer and name(fault.peer)
+    return f"{format_fault(fault.kind, node, fault.amount, peer)} ({fault.by})"
+
+
+def election_cause_text(election: Election, name: NodeNamer = short_node) -> str:
+    """Return why the leader was lost, such as ``kill 127.0.0.1:6100 (you)``; empty if not determined."""
+    if election.fault is not None:
+        return fault_text(election.fault, name)
+    if election.cause is None:
+        return ""
+    word = "cause unknown" if election.cause is ElectionCause.UNKNOWN else election.cause.text
+    return f"{word}: {election.evidence}" if election.evidence else word
+
+
+def election_text(election: Election, name: NodeNamer = short_node) -> str:
+    how = "leads again, still" if election.stalled else "took over" if election.transfer else "elected"
+    words = f"{name(election.new_leader)} {how} in term {election.term_after}"
+    if election.term_after is None:
+        words = f"{name(election.new_leader)} {'leads again' if election.stalled else 'elected'}"
+    if election.new_leader is None:
+        words = "election without a winner"
+    words += "" if election.serving_s is None else f" after {election.serving_s:.2f} s"
+    return "; ".join(filter(None, (words, election_cause_text(election, name))))
+
+
+def stalled_writes_text(election: Election, name: NodeNamer = short_node) -> str:
+    some = "1 write was" if election.stuck_writes == 1 else f"{election.stuck_writes:,} writes were"
+    return (
+        f"{some} stalled for {election.stuck_s:.1f} s on {' and '.join(map(name, (election.stuck_on or '').split()))}"
+    )
+
+
+def outage_text(outage: Outage, name: NodeNamer = short_node) -> str:
+    words = f"write downtime {outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
+    words += ", until the end of the run" if outage.lasting else ""
+    return "; ".join(filter(None, (words, outage_cause(outage, name))))
+
+
+def outage_cause(outage: Outage, name: NodeNamer = short_node) -> str:
+    return fault_text(outage.fault, name) if outage.fault is not None else outage.cause
+
+
+def recovery_text(back: NodeRecovery, name: NodeNamer = short_node) -> str:
+    cost = recovery_cost_text(back) if back.over else "the run ended before the recovery was measured in full"
+    return f"{name(back.node)} back: {'; '.join(filter(None, (recovery_steps_text(back), cost)))}"
+
+
+def recovery_steps_text(returned: NodeRecovery) -> str:
+    steps = (
+        ("responds", "no response", returned.answers_s),
+        ("follows", "does not follow", returned.follows_s),
+        ("caught up", "not seen to catch up", returned.caught_up_s),
+    )
+    parts: list[str] = []
+    for done, missing, after_s in steps:
+        if after_s is None:
+            return ", ".join([*parts, missing])
+        parts.append(f"{done} after {after_s:.2f} s")
+    return ", ".join(parts)
+
+
+def recovery_cost_text(returned: NodeRecovery) -> str:
+    parts = []
+    if returned.dip_s:
+        parts.append(f"writes at {100 * (returned.dip_share or 0.0):.0f} % for {returned.dip_s:.1f} s")
+    if returned.writes_failed:
+        parts.append(f"{returned.writes_failed:,} write{'s' * (returned.writes_failed != 1)} failed")
+    if returned.election_s is not None:
+        parts.append(f"leader lost again after {returned.election_s:.2f} s")
+    return ", ".join(parts)

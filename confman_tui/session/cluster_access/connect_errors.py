@@ -1,0 +1,99 @@
+"""Diagnoses connection failures, so that error messages name the real cause."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.discovery.diagnosis import Diagnosis, consul_lacks_leader, diagnose, etcd_leadership
+from confman_tui.clients.responses import error_of
+from confman_tui.clients.tls import TlsOptions, context_for
+from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
+from confman_tui.core.errors import ClusterError
+from confman_tui.settings import Settings
+from confman_tui.settings.sources.client_variables import variables_set
+from confman_tui.systems import ETCD, SYSTEMS
+from confman_tui.systems.interface import UNKNOWN_CLIENT, StatusError, System
+
+LOGIN_WITHIN_S = 2.0
+"""A login without a leader hangs for longer."""
+
+
+def ignored_variables(settings: Settings) -> str:
+    """Return a hint at ``--from-env`` if environment variables of etcdctl or consul were ignored, else ""."""
+    names = () if settings.from_env or settings.demo else variables_set(os.environ)
+    return f"; --from-env would use {', '.join(names)}" if names else ""
+
+
+@contextmanager
+def environment_hint(settings: Settings) -> Iterator[None]:
+    """Add `ignored_variables` to a ClusterError."""
+    try:
+        yield
+    except ClusterError as error:
+        if (hint := ignored_variables(settings)) and "--from-env" not in str(error):
+            error.args = (f"{error}{hint}",)
+        raise
+
+
+async def _diagnoses(settings: Settings, nodes: Sequence[str], expected: System | None) -> list[Diagnosis]:
+    tls = context_for(nodes, TlsOptions.of(settings))
+    return list(filter(None, await asyncio.gather(*(diagnose(node, tls, expected) for node in nodes))))
+
+
+async def refuse_unusable(settings: Settings, failing: Sequence[str], expected: System | None) -> None:
+    """Raise ClusterError if one of these endpoints can never work as it was given."""
+    for diagnosis in await _diagnoses(settings, failing, expected):
+        if diagnosis.permanent:
+            raise ClusterError(diagnosis.text)
+
+
+async def check_access(settings: Settings, client: ClusterClient, view: ClusterView) -> None:
+    """Raise ClusterError if rejected credentials hide every node's status: waiting would not help."""
+    node = next((one.node for one in view.nodes if one.state is NodeState.WRONG), None)
+    if node is None or _any_node_reports_status(view):
+        return
+    try:
+        async with asyncio.timeout(LOGIN_WITHIN_S):
+            answer = await client.invoke(node, client.system.status_request)
+    except (ClusterError, TimeoutError):
+        return
+    if answer.outcome.meaning not in UNKNOWN_CLIENT or await _cannot_check_tokens(settings, client.system, node):
+        return
+    try:
+        client.system.status(answer.status, answer.body)
+    except StatusError as error:
+        raise ClusterError(f"{node} {error}{await _leadership_hint(settings, client.system, node)}") from None
+    raise error_of(answer, node, client.system)
+
+
+async def why_no_leader(settings: Settings, system: System, view: ClusterView) -> str:
+    """Return a clause ("; …") to append to "no leader" when no node reports its status; may be empty."""
+    if _any_node_reports_status(view):
+        return ""
+    for node in view.nodes:
+        if node.state is NodeState.WRONG and (words := await _leadership_hint(settings, system, node.node)):
+            return words
+    found = await _diagnoses(settings, [node.node for node in view.nodes if node.state is not NodeState.SILENT], None)
+    return f"; {found[0].text}" if found else ""
+
+
+async def _cannot_check_tokens(settings: Settings, system: System, node: str) -> bool:
+    """Return whether this is a leaderless Consul node, which rejects valid tokens just like wrong ones."""
+    return system is SYSTEMS["consul"] and await consul_lacks_leader(node, context_for([node], TlsOptions.of(settings)))
+
+
+async def _leadership_hint(settings: Settings, system: System, node: str) -> str:
+    if await _cannot_check_tokens(settings, system, node):
+        return f"; {node} has no leader, and without one Consul refuses valid tokens too"
+    if system is not ETCD or settings.no_metrics:
+        return ""
+    words = await etcd_leadership(node, context_for([node], TlsOptions.of(settings)))
+    return f"; by its metrics, {node} {words}" if words else ""
+
+
+def _any_node_reports_status(view: ClusterView) -> bool:
+    return any(node.state not in NO_RESPONSE_STATES for node in view.nodes)

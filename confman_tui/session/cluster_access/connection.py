@@ -1,0 +1,418 @@
+"""The connection to the cluster in use, created once the nodes' addresses are known and closed as a whole."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+
+from confman_tui.clients.addresses import is_loopback, parse_node
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.discovery.certificates import CLIENT_CERTIFICATE, read_expiries
+from confman_tui.clients.key_by_key import KeyByKeyClient, WrittenKeys
+from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
+from confman_tui.clients.stopping import unless_stopped
+from confman_tui.clients.tls import TlsOptions, context_for, needs_tls
+from confman_tui.cluster.member_changes import limitations
+from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, WatchPace
+from confman_tui.cluster.states import ClusterView, NodeState
+from confman_tui.core import paths
+from confman_tui.core.clock import Clock
+from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, UsageError
+from confman_tui.faults.control import DemoControl
+from confman_tui.faults.external_nodes import ExternalNodes
+from confman_tui.faults.fault_log import FaultLog
+from confman_tui.faults.injector import FaultInjector
+from confman_tui.faults.lifecycle import FaultTimeLimits
+from confman_tui.load.engine import Engine
+from confman_tui.observer.messages import ObserverOptions
+from confman_tui.session.cluster_access.connect_errors import check_access, refuse_unusable, why_no_leader
+from confman_tui.session.cluster_access.connection_limit import ConnectionLimit
+from confman_tui.session.cluster_access.dataset import Dataset
+from confman_tui.session.cluster_access.existing_data import ExistingData
+from confman_tui.session.cluster_access.identify import ClusterFound, api_key_for
+from confman_tui.session.cluster_access.one_cluster import require_one_cluster
+from confman_tui.session.events import ConfigurationChanged, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
+from confman_tui.session.monitors.cluster_monitor import Monitor
+from confman_tui.session.monitors.cpu_monitor import CpuMeter, GeneratorMonitor
+from confman_tui.session.monitors.incidents import IncidentTracker
+from confman_tui.session.monitors.read_check import ReadCheck, register_pace
+from confman_tui.settings import Settings
+from confman_tui.settings.fault_kinds import ALL_FAULTS, FaultKind
+from confman_tui.settings.fault_means import FaultMeans
+from confman_tui.settings.scenarios import Reads
+from confman_tui.settings.setting import MONITORING
+from confman_tui.systems import CONFMAN, SYSTEMS
+from confman_tui.systems.interface import System
+from confman_tui.workloads.support import unsupported_scenarios
+
+MakeDemo = Callable[[Settings], DemoControl]
+"""Creates the demo cluster without starting it; raises UsageError. Passed in, so that only `cli` imports the demo."""
+
+DEMO_READY_TIMEOUT_S, DEMO_STOP_CHECK_INTERVAL_S = 6.0, 0.3
+"""After the timeout, polling begins anyway and shows what is missing."""
+CONTROL_TIMEOUT_S = 5.0
+"""Time limit of requests that are not part of the load; ``--request-timeout`` if that is longer."""
+DATA_TIMEOUT_S = 60.0
+"""Timeout for seeding and removal, whose requests may queue. They end earlier if the leader changes."""
+MAX_PROBE_TIMEOUT_S = 10.0
+FIRST_POLLS_S = 2.0
+"""How long to wait for the first poll of each node before waiting for a leader."""
+CERTIFICATES_EVERY_S = 600.0
+"""Certificates are re-read, so that a long ``watch`` notices their renewal."""
+PROGRESS_EVERY_S = 0.5
+
+
+async def start_demo(make: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
+    """Start the demo cluster; wait until it is ready or stopped. Raises UsageError for an unusable port or folder."""
+    try:
+        return await _start_demo(make, settings, stop)
+    except UsageError:
+        if settings.demo_ports:
+            raise
+        # Another program may have taken a port just after it was seen free. Choosing anew avoids it.
+        return await _start_demo(make, settings, stop)
+
+
+async def _start_demo(make: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
+    demo = await asyncio.to_thread(make, settings)
+    try:
+        await asyncio.to_thread(demo.start)
+        # Polls begin once its nodes answer, since refused connections during their start are no news.
+        ends = asyncio.get_running_loop().time() + DEMO_READY_TIMEOUT_S
+        while not stop.is_set() and (left := ends - asyncio.get_running_loop().time()) > 0:
+            if await asyncio.to_thread(demo.wait_ready, min(left, DEMO_STOP_CHECK_INTERVAL_S)):
+                break
+    except BaseException:
+        demo.stop()
+        raise
+    return demo
+
+
+class ClusterConnection:
+    """Owns the clients, monitors, fault injector, data and demo processes of one cluster. Used on one event loop."""
+
+    def __init__(
+        self,
+        settings: Settings,
+        found: ClusterFound,
+        demo: DemoControl | None,
+        engine: Engine,
+        emit: Sink,
+        stop: asyncio.Event,
+        clock: Clock,
+        ending: asyncio.Event | None = None,
+    ) -> None:
+        """``stop`` is set when the current activity must end, and ``ending`` (if given) when the program must."""
+        nodes = found.nodes
+        self.found = found
+        self.demo = demo
+        self._settings = settings
+        self._engine = engine
+        self._emit = emit
+        self._stop = stop
+        self._clock = clock
+        self._users_nodes: ExternalNodes | None = None
+        self._certificates: asyncio.TimerHandle | asyncio.Task[None] | None = None
+        self._probe_paused: asyncio.Task[None] | None = None
+        self.connection_limit: ConnectionLimit | None = None
+        host = parse_node(settings.host)
+        self.entry = host if host in nodes else nodes[0]
+        timeout_s = self.request_timeout_s
+        options = TlsOptions.of(settings)
+        self.insecure = options.insecure and needs_tls(nodes)
+        # What reads ask for is only for those that are measured.
+        access = replace(found.access, consistency="")
+        written = WrittenKeys() if self.system.facts.is_plugin else None
+        make_client = partial(KeyByKeyClient, written) if written else partial(ClusterClient)
+        asking = partial(make_client, self.api_key, nodes=nodes, tls=context_for(nodes, options), access=access)
+        self.client = asking(timeout_s=max(CONTROL_TIMEOUT_S, timeout_s))
+        self.data_client = asking(timeout_s=max(DATA_TIMEOUT_S, timeout_s))
+        watching = ObserverOptions(
+            nodes,
+            self.api_key,
+            WatchPace(settings.poll_s, settings.poll_alert_s, settings.probe_s, settings.poll_timeout_s),
+            probe_timeout_s=min(max(PROBE_TIMEOUT_S, settings.request_timeout_s or 0.0), MAX_PROBE_TIMEOUT_S),
+            tls=options,
+            registers=register_pace(settings),
+            metrics=not settings.no_metrics,
+            access=found.access,
+            membership=found.membership,
+            discover=settings.discover,
+        )
+        self.monitor = Monitor(watching, emit, self.on_view, clock)
+        if demo is not None:
+            longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
+            self.monitor.facts = replace(self.monitor.facts, longest_election_timeout_s=longest_s)
+        if written is not None:
+            self.monitor.recorder.on_writes, written.flush = (
+                written.add_all,
+                partial(self.monitor.recorder.settle, wait=True),
+            )
+            self.monitor.register_listeners.append(lambda operation: written.add_all([operation]))
+        for client in (self.client, self.data_client):
+            client.set_aliases(self.monitor.machine.names.aliases)
+        self.generator_monitor = GeneratorMonitor(self._cpu_meter(), self.monitor.pop_max_loop_lag_s, emit, clock=clock)
+        self.incidents = IncidentTracker(self.monitor, self._fault_injector(), emit, clock)
+        self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
+        self.dataset = (ExistingData if settings.read_only else Dataset)(
+            settings, self.data_client, self.monitor, emit, stop, clock, ending
+        )
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        return self.monitor.nodes
+
+    @property
+    def system(self) -> System:
+        return SYSTEMS[self.found.access.system]
+
+    @property
+    def request_timeout_s(self) -> float:
+        return self._settings.request_timeout_s or self.system.facts.request_timeout_s
+
+    @property
+    def fsync(self) -> bool | None:
+        """Whether the demo cluster's nodes wait for their disks; None on any other cluster."""
+        return self._settings.demo_fsync if self.demo is not None and self.system is CONFMAN else None
+
+    @property
+    def api_key(self) -> str:
+        return api_key_for(self.system, self._settings)
+
+    def _cpu_meter(self) -> CpuMeter:
+        demo, engine = self.demo, self._engine
+        return CpuMeter(
+            self.nodes,
+            own_pids=(lambda: demo.pids) if demo is not None else None,
+            answering=self.monitor.responding,
+            load_thread=lambda: engine.thread_id,
+        )
+
+    @property
+    def _nodes_in_assignment_order(self) -> tuple[str, ...]:
+        """The endpoints that get load, starting with the entry, in the order in which users are assigned."""
+        serving = self.monitor.membership.serving
+        first = serving.index(self.entry) if self.entry in serving else 0
+        return (*serving[first:], *serving[:first])
+
+    def _fault_injector(self) -> FaultInjector:
+        monitor, clock, demo = self.monitor, self._clock, self.demo
+        means = self._means = FaultMeans.of(vars(self._settings), demo=demo is not None)
+        limits = FaultTimeLimits(self._settings.wait_s, monitor.facts.longest_election_timeout_s)
+        log = FaultLog(monitor.view, limits, links_in_process=means.demo, health=monitor.health.tracker)
+        if demo is not None:
+            return FaultInjector(log, demo, means, ended=lambda: demo.ended, clock=clock)
+        logs = paths.writable_folder_or_fallback(paths.state_dir())
+        self._users_nodes = ExternalNodes(
+            self.nodes, means, logs, monitor.machine.names.own_name, clock, log.member_name
+        )
+        return FaultInjector(log, self._users_nodes, means, clock=clock)
+
+    # -- what the monitor calls
+
+    def on_view(self, view: ClusterView) -> None:
+        self._pause_probe_while_full()
+        if self.demo is not None and (view.leader is None or len(view.responding) < len(self.nodes)):
+            for ended in self.demo.take_ended():
+                notice = NoticeGiven(
+                    Level.ERROR, ended.explanation, self._clock(), node=ended.node, word=ended.short_reason
+                )
+                self._emit(notice)
+        self._engine.set_targets(
+            view.write_endpoint, view.ready, self._nodes_in_assignment_order, self.monitor.machine.names.aliases
+        )
+
+    def _pause_probe_while_full(self) -> None:
+        """Pause the probe near the quota: a dashboard that is left open must not write the last bytes."""
+        full = self.dataset.claimed and self.dataset.polled_space.left == 0
+        if full and self._probe_paused is None:
+            self._probe_paused = asyncio.create_task(self.monitor.observer.stop_probe())
+            text = "the cluster is near its quota: probe writes are paused"
+            self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+        elif self._probe_paused is not None and self.dataset.claimed and not (full or self._stop.is_set()):
+            self._probe_paused = None
+            self.monitor.observer.start_probe()
+
+    # -- start and end
+
+    async def begin(self) -> None:
+        """Poll the nodes until one leads, and check the credentials there; returns soon after a stop.
+
+        Raises ClusterError for a wrong system, an untrusted certificate, no leader within ``--wait``, or a rejected
+        key.
+        """
+        if self.insecure:
+            text = "--insecure: certificates of nodes are not checked, so a man in the middle can read the API key"
+            self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+        with contextlib.suppress(StoppedError):
+            await unless_stopped(self._begin(), self._stop)
+
+    async def _begin(self) -> None:
+        await self.monitor.start()
+        self.generator_monitor.start()
+        await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_S), self._read_certificates())
+        await require_one_cluster(self.monitor, writing=self._settings.command not in MONITORING)
+        await self._refuse_wrong_endpoints()
+        if self.monitor.responding():
+            for text in limitations(self.monitor.membership, discover=self._settings.discover):
+                self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+        if self._settings.command in MONITORING:
+            return
+        leader = await self.wait_for_leader(Phase.FINDING)
+        if leader is not None:
+            # a reader may have no access to the benchmark's keys
+            if not self._settings.read_only or self.system is CONFMAN:
+                await self.client.list_namespaces(leader)
+            given = self._settings.max_connections
+            self.connection_limit = await ConnectionLimit.read(self.client, self.monitor.view.responding, given)
+
+    async def _read_certificates(self) -> None:
+        def again() -> None:
+            self._certificates = asyncio.create_task(self._read_certificates())
+
+        self.monitor.health.tracker.expiries = await read_expiries(self.nodes, TlsOptions.of(self._settings))
+        self._certificates = asyncio.get_running_loop().call_later(CERTIFICATES_EVERY_S, again)
+
+    async def _refuse_wrong_endpoints(self) -> None:
+        """Raise ClusterError for a wrong system or rejected credentials; monitoring needs one good endpoint."""
+        view, now = self.monitor.view, self._clock()
+        try:
+            if self.demo is None and not self.found.assumed:
+                odd = [one.node for one in view.nodes if one.state is NodeState.NOT_CONFMAN]
+                await refuse_unusable(self._settings, odd, self.system)
+            self.monitor.reject_wrong_nodes()
+        except ClusterError as error:
+            for one in self.monitor.health.tracker.expiries:
+                if one.certificate == CLIENT_CERTIFICATE and one.at <= now and not view.responding:
+                    raise ClusterError(f"--cert: {one.text(now)}") from None
+            if self._settings.command not in MONITORING or not view.responding:
+                raise
+            self._emit(NoticeGiven(Level.WARNING, str(error), now))
+        await check_access(self._settings, self.client, view)
+
+    async def wait_for_leader(self, phase: Phase = Phase.WAITING) -> str | None:
+        """Return the write endpoint, waiting up to ``--wait`` with progress shown in ``phase``; None after a stop.
+
+        Raises ClusterError with each node's state on timeout, and in `Phase.FINDING` for a wrong system or certificate.
+        """
+        monitor, wait_s, stop = self.monitor, self._settings.wait_s, self._stop
+        began, announced = self._clock(), phase is not Phase.WAITING
+        while monitor.view.write_endpoint is None and not stop.is_set():
+            if phase is Phase.FINDING:
+                # a node whose first answer was late, or was none, may turn out to be something else
+                monitor.reject_wrong_nodes()
+            waited = self._clock() - began
+            if waited >= wait_s:
+                more = await why_no_leader(self._settings, self.system, monitor.view) if phase is Phase.FINDING else ""
+                raise ClusterError(f"no leader within {wait_s:g} s: {monitor.describe()}{more}")
+            if waited > PROGRESS_EVERY_S:
+                if not announced:
+                    self._emit(PhaseChanged(phase, self._clock()))
+                    announced = True
+                self._emit(ProgressMade(phase, round(waited), round(wait_s), 0.0, wait_s - waited))
+            await monitor.wait_for(
+                lambda view: view.write_endpoint is not None or stop.is_set(), min(PROGRESS_EVERY_S, wait_s - waited)
+            )
+        return monitor.view.write_endpoint
+
+    async def count_entries(self) -> int | None:
+        """Count the cluster's keys, through elections; None after a stop. Raises ClusterError if it is unavailable."""
+        if await self.wait_for_leader() is None:
+            return None
+        requests = LeaderRequests(lambda: self.monitor.view.write_endpoint, self._stop)
+
+        async def count(node: str) -> int:
+            # The view may be some polls old, and name a leader that has just been restarted.
+            if not self.monitor.view.leader_is_unlisted:
+                await self.client.require_leader(node)
+            return await self.dataset.count_keys(node)
+
+        try:
+            return await requests.run_on_leader(count)
+        except StoppedError:
+            return None
+
+    @property
+    def data_is_temporary(self) -> bool:
+        """Whether all data is removed with the cluster itself."""
+        return self.demo is not None and self._settings.demo_data is None
+
+    def summary(self) -> dict[str, object]:
+        """Return ``nodes``, ``leader``, ``term``, ``system`` and, if set, ``insecure`` for the JSON documents."""
+        view = self.monitor.view
+        summary: dict[str, object] = {"nodes": list(self.nodes), "leader": view.leader, "term": view.term}
+        summary["system"] = self.found.title
+        if view.membership.reported:
+            summary["cluster_id"] = view.membership.cluster_id or None
+            summary["members"] = [
+                {"id": member.id, "name": member.name, "endpoint": member.endpoint, "voter": member.voter}
+                for member in view.membership.members
+            ]
+        return {**summary, "insecure": True} if self.insecure else summary
+
+    def _possible_faults(self) -> tuple[FaultKind, ...]:
+        means, near = self._means, all(map(is_loopback, self.nodes))
+        return tuple(
+            kind for kind in ALL_FAULTS if not means.why_unsupported(kind) and (near or kind in means.commands)
+        )
+
+    def configuration(self, settings: Settings) -> ConfigurationChanged:
+        tier, ours = self.dataset.tier, self.demo is not None
+        return ConfigurationChanged(
+            tier=tier.name,
+            namespaces=tier.namespaces,
+            keys_per_namespace=tier.keys_per_namespace,
+            payload_bytes=settings.payload_bytes,
+            users=settings.users,
+            duration_s=settings.duration_s,
+            rate=settings.rate,
+            entry=self.entry,
+            nodes=self.nodes,
+            demo=ours,
+            faults=self._possible_faults(),
+            user_steps=settings.user_steps,
+            rate_steps=settings.rate_steps,
+            payload_steps=settings.payload_steps,
+            warmup_s=settings.warmup_s,
+            repeat=settings.repeat,
+            reads=Reads(settings.reads),
+            routing=settings.routing,
+            keepalive_s=settings.keepalive_s,
+            fsync=ours and settings.demo_fsync,
+            rtt_ms=settings.demo_rtt_ms if ours else 0,
+            election_timeout_ms=settings.demo_election_timeout_ms if ours else None,
+            heartbeat_ms=settings.demo_heartbeat_ms if ours else None,
+            insecure=self.insecure,
+            system=self.found.title,
+            unsupported=unsupported_scenarios(self.system),
+        )
+
+    async def close(self) -> None:
+        """Resume paused nodes, and end the polls, the connections and the demo cluster's processes."""
+        self.incidents.injector.resume_all()
+        if self._users_nodes is not None:
+            for down in self.incidents.tracker.left_down():
+                self._emit(NoticeGiven(Level.WARNING, down.text, self._clock(), calls_for=down.code))
+            # while the nodes are still polled, which shows what a command did
+            for left in await asyncio.to_thread(self._users_nodes.close):
+                self._emit(NoticeGiven(Level.ERROR, left.sentence, self._clock(), calls_for=EXIT_UNAVAILABLE))
+        if self._certificates is not None:
+            self._certificates.cancel()
+        await self.generator_monitor.stop()
+        await self.monitor.stop()
+        self.dataset.close()
+        await self.client.aclose()
+        await self.data_client.aclose()
+        if self.demo is not None:
+            await asyncio.to_thread(self.demo.stop)
+
+    def abandon(self) -> None:
+        """Resume paused nodes and end the demo cluster at once, without waiting for anything else. Any thread."""
+        with contextlib.suppress(Exception):
+            self.incidents.injector.resume_all()
+        with contextlib.suppress(Exception):
+            if self.demo is not None:
+                self.demo.stop(0.5)

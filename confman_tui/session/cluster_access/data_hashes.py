@@ -1,0 +1,90 @@
+"""Compares hashes of the members' data, for `status`, the members dialog and before the first write."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+from typing import Final
+
+from confman_tui.clients.bounds import MAX_HEALTH_BYTES
+from confman_tui.cluster.health.model import ClusterHealth
+from confman_tui.core.errors import ClusterError
+from confman_tui.results.formatting import clock_time
+from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.systems.interface import Meaning
+from confman_tui.systems.signs import DataHash, signs_of
+
+MAX_AUTO_HASH_BYTES: Final = 100 * 1024 * 1024
+"""A hash makes a member read its whole database, so a larger one needs ``--compare-data``."""
+
+
+async def with_data_compared(cluster: ClusterConnection, health: ClusterHealth, *, requested: bool) -> ClusterHealth:
+    """Return the health after the comparison, with the reason for whatever was not compared."""
+    signs, tracker = signs_of(cluster.system), cluster.monitor.health.tracker
+    if signs is None or signs.data_hash is None:
+        return replace(health, data_not_compared=f"data ({cluster.system.facts.title} has no hashes)" * requested)
+    if len(health.members) < 2 or health.contradictions:
+        return health
+    if not requested and any((member.db_bytes or 0) >= MAX_AUTO_HASH_BYTES for member in health.members):
+        return replace(health, data_not_compared="data hashes (the database has 100 MB or more: use --compare-data)")
+    urls = {one.name: one.endpoint for one in health.members if one.endpoint and one.works and one.voter}
+    revision = min((tracker.revision_of(url) or 0 for url in urls.values()), default=0)
+    responses = await asyncio.gather(*(_hash(cluster, signs.data_hash, url, revision) for url in urls.values()))
+    hashes = {name: found for name, found in zip(urls, responses, strict=True) if isinstance(found, tuple)}
+    # Hashes are comparable only between members that have compacted the same revisions.
+    compacted = [one for one, _ in hashes.values()]
+    usual = max(compacted, key=compacted.count, default=0)
+    compared = {name: value for name, (one, value) in hashes.items() if one == usual and compacted.count(usual) > 1}
+    tracker.agreement.hashes = compared
+    left_out = ", ".join(member.name for member in health.members if member.voter and member.name not in compared)
+    why = next((f" ({response})" for response in responses if isinstance(response, str)), "")
+    return replace(
+        tracker.assess(cluster.monitor.view), data_not_compared=left_out and f"data hashes of {left_out}{why}"
+    )
+
+
+async def show_comparison(cluster: ClusterConnection) -> None:
+    """Compare the data whatever its size, and emit the health with the progress and the result."""
+    monitor, tracker = cluster.monitor, cluster.monitor.health.tracker
+    signs = signs_of(cluster.system)
+    if signs is None or signs.data_hash is None:
+        tracker.data_comparison = f"{cluster.system.facts.title} has no data hashes, so the data can't be compared."
+    else:
+        tracker.data_comparison = "Comparing the data hashes…"
+        monitor.health.refresh(monitor.view)
+        result = await compare_again(cluster)
+        tracker.data_comparison = f"At {clock_time(monitor.view.at)}, {result}."
+    monitor.health.refresh(monitor.view)
+
+
+async def compare_again(cluster: ClusterConnection) -> str:
+    """Return the result as a clause. An earlier difference stands unless its members are compared again, or gone."""
+    tracker = cluster.monitor.health.tracker
+    agreement = tracker.agreement
+    # A member whose data has diverged does not count as working, and would be left out.
+    earlier, agreement.hashes = agreement.hashes, {}
+    health = tracker.assess(cluster.monitor.view)
+    agreement.hashes = earlier = {one.name: earlier[one.name] for one in health.members if one.name in earlier}
+    if health.contradictions or len(health.members) < 2:
+        why = "the members contradict each other already" if health.contradictions else "there is only one member"
+        return f"no data hashes were compared: {why}"
+    missing = (await with_data_compared(cluster, health, requested=True)).data_not_compared
+    hashes = agreement.hashes
+    differ = len(set(hashes.values())) > 1
+    if not differ and len(set(earlier.values())) > 1 and not earlier.keys() <= hashes.keys():
+        agreement.hashes = earlier
+    compared = f"the data hashes of {', '.join(hashes)} {'differ' if differ else 'are equal'}" * bool(hashes)
+    return "; ".join(filter(None, (compared, missing and f"not compared: {missing}")))
+
+
+async def _hash(cluster: ClusterConnection, data_hash: DataHash, url: str, revision: int) -> tuple[int, int] | str:
+    """Return the compacted revision and the hash, or why there is none."""
+    try:
+        response = await cluster.data_client.invoke(url, data_hash.request(revision), MAX_HEALTH_BYTES)
+        if response.outcome.meaning is not Meaning.DONE:
+            return response.outcome.text or f"HTTP {response.status}"
+        return data_hash.parse(response.body)
+    except ClusterError as error:
+        return str(error)
+    except (ValueError, KeyError, TypeError, RecursionError):
+        return "malformed response"

@@ -1,0 +1,411 @@
+"""The benchmark's data on the cluster: reserves a tier, seeds it, resets it and removes it."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import secrets
+import time
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import KeyReadOnlyError
+from confman_tui.clients.leader_requests import StoppedError
+from confman_tui.clients.stopping import unless_stopped
+from confman_tui.core import paths
+from confman_tui.core.clock import Clock
+from confman_tui.core.errors import EXIT_UNWRITTEN, ClusterError, UsageError
+from confman_tui.results.files.output_folder import ResultsError, os_error_text
+from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Phase, ProgressMade, Sink
+from confman_tui.session.monitors.cluster_monitor import Monitor
+from confman_tui.settings import Settings
+from confman_tui.settings.setting import CLEAN
+from confman_tui.settings.tiers import (
+    NAMESPACE_PREFIX,
+    PROBE_NAMESPACE,
+    SHARED_NAMESPACES,
+    TIERS,
+    is_of_tier,
+    namespaces_of,
+    workload_namespaces,
+)
+from confman_tui.settings.workload import OperationKind, Workload
+from confman_tui.workloads.data import key_registry, removal, seeding
+from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, Lease
+from confman_tui.workloads.data.removal import Survey
+from confman_tui.workloads.data.removal_check import removal_text
+from confman_tui.workloads.data.space import Space
+from confman_tui.workloads.data.value_limit import check_value_size
+from confman_tui.workloads.keyspace import KeySpace
+from confman_tui.workloads.probe import key_prefix
+
+PROGRESS_EVERY_S = 0.1
+ESTIMATE_AFTER_S = 0.5
+"""The remaining time is not estimated earlier, since the first write takes longer than the others."""
+
+
+class Progress:
+    """Turns counts into `ProgressMade` events with a rate and the time left."""
+
+    def __init__(self, activity: Phase, emit: Sink) -> None:
+        self._activity = activity
+        self._emit = emit
+        self._began = self._emitted_at = time.monotonic()
+        self._first: int | None = None
+
+    def __call__(self, done: int, total: int) -> None:
+        at = time.monotonic()
+        if self._first is None:
+            self._first = done
+        if done < total and at - self._emitted_at < PROGRESS_EVERY_S:
+            return
+        self._emitted_at = at
+        elapsed = at - self._began
+        rate = (done - self._first) / elapsed if elapsed > 0 else 0.0
+        left = (total - done) / rate if rate > 0 and elapsed >= ESTIMATE_AFTER_S else None
+        self._emit(ProgressMade(self._activity, done, total, rate, left))
+
+
+class Dataset:
+    """The data of one tier on one cluster."""
+
+    def __init__(
+        self,
+        settings: Settings,
+        client: ClusterClient,
+        monitor: Monitor,
+        emit: Sink,
+        stop: asyncio.Event,
+        clock: Clock,
+        ending: asyncio.Event | None = None,
+    ) -> None:
+        self.settings = settings
+        self.tier = TIERS[settings.tier]
+        self.keys: tuple[tuple[str, str], ...] = ()
+        """The seeded (namespace, key) pairs, and those added by `fill`."""
+        self.seeded_bytes = 0
+        self._seeded_keys: tuple[tuple[str, str], ...] = ()
+        """Only the seeded pairs, while `fill` has added others."""
+        self.seeded = False
+        """Whether all of the tier's keys exist."""
+        self.maybe_overwritten = False
+        """Whether a locustfile has written since seeding, and so may have changed seeded values."""
+        self.dirty = False
+        """Whether the cluster may have any of this program's data."""
+        self._client = client
+        self._monitor = monitor
+        self._emit = emit
+        self._stop = stop
+        self._ending = ending or asyncio.Event()
+        """Set when the program ends: work that may continue after a stop is then stopped, too."""
+        self._clock = clock
+        self._lease: Lease | None = None
+        self._key_space: KeySpace | None = None
+        """The keys of the latest workload, until they are removed."""
+        self._leftovers: tuple[str, ...] = ()
+        self._space = Space()
+        self._quota_unread: list[str] = []
+        self._other_keys: int | None = None
+        """Counted once, because that is expensive for a large cluster."""
+        self.registry_files: tuple[str, ...] = ()
+        self.before_removing: Callable[[], Awaitable[None]] | None = None
+        """Called before keys that runs have written are removed."""
+
+    @property
+    def namespaces(self) -> tuple[str, ...]:
+        return namespaces_of(self.tier)
+
+    def _leader(self) -> str | None:
+        return self._monitor.view.write_endpoint
+
+    @property
+    def default_value_bytes(self) -> int:
+        """Size of the tier's seeded values, unless a series needs another."""
+        return self.tier.value_bytes or self.settings.payload_bytes
+
+    async def space(self) -> Space:
+        """Request the remaining quota from the nodes."""
+        found = await Space.query(self._client, self._monitor.view.responding)
+        if found.assumed and not self._space.assumed:
+            outcome = "it is not checked" if found.left is None else "etcd's default of 2 GB is assumed"
+            self._emit(NoticeGiven(Level.WARNING, f"the nodes don't tell their quota: {outcome}", self._clock()))
+        elif not found.assumed and self._client.system.metrics.space is not None:
+            self._warn_of_unread_quota(found)
+        if found == Space():
+            return self.polled_space
+        self._space = found
+        return found
+
+    def _warn_of_unread_quota(self, found: Space) -> None:
+        """Warn of members with an unknown quota: one that runs out of space stops the whole cluster's writes."""
+        unread = [one.name for one in self._monitor.view.membership.members if one.endpoint not in found.read_on]
+        if unread and unread != self._quota_unread:
+            text = f"the quota is not checked on {', '.join(unread)}: a smaller one there can stop all writes"
+            hint = "; add every member to --nodes, or use --discover" * bool(self._monitor.view.membership.unlisted)
+            self._emit(NoticeGiven(Level.WARNING, text + hint, self._clock()))
+        self._quota_unread = unread
+
+    @property
+    def polled_space(self) -> Space:
+        """The remaining quota without a request: from the last known quota and the polled database sizes."""
+        health = self._monitor.health.current if self._space.limit is not None else None
+        sizes = [member.db_bytes for member in health.members if member.db_bytes] if health is not None else []
+        return self._space.with_db_size(max(sizes)) if sizes else self._space
+
+    async def count_keys(self, node: str) -> int:
+        if self._client.system.facts.has_namespaces:
+            with contextlib.suppress(KeyReadOnlyError):
+                return await self._client.count_entries(node)
+        if self._other_keys is None:
+            self._other_keys = await removal.count_other_keys(self._client, node)
+        return self._other_keys + await self._client.count_entries(node, NAMESPACE_PREFIX)
+
+    @property
+    def claimed(self) -> bool:
+        """Whether the tier is reserved. Before that, nothing is written."""
+        return self._lease is not None
+
+    async def claim(self) -> None:
+        """Reserve the tier on this cluster; raises ClusterError, naming the owner, if it is taken."""
+        self._lease = await self._acquire(self.tier.name)
+        self.dirty = True
+
+    async def _acquire(self, tier: str) -> Lease:
+        folder = paths.writable_folder_or_fallback(paths.runtime_dir())
+        try:
+            return await Lease.acquire(self._client, self._leader, self._monitor.nodes, tier, folder)
+        except OSError as error:
+            raise UsageError(f"the folder {folder} can't hold a lock: {os_error_text(error)}") from error
+
+    async def survey(self, *, claimed_elsewhere: bool = True) -> Survey:
+        """Find this program's data on the cluster, for the requested tier or all.
+
+        ``claimed_elsewhere`` includes tiers claimed from other machines, whose programs may or may not still run.
+        """
+        node = self._leader() or self._monitor.live()[0]
+        seen = await removal.survey(
+            self._client, node, claimed_elsewhere=claimed_elsewhere, other_keys=self._other_keys
+        )
+        self._other_keys = seen.other_keys
+        if (tier := self.settings.clean_tier) is not None:
+            free = tuple(name for name in seen.free if is_of_tier(name, tier))
+            seen = replace(seen, free=free, used=tuple(one for one in seen.used if one.tier == tier))
+        self._leftovers = seen.free
+        return seen
+
+    async def announce_leftovers(self) -> None:
+        """Report data of others and of earlier runs, once, before seeding."""
+        mine = self._lease.namespace if self._lease is not None else ""
+        if not (facts := self._client.system.facts).lists_keys:
+            text = f"{facts.title} can't list keys: leftovers and benchmarks on other machines are not checked"
+            self._emit(NoticeGiven(Level.INFO, text, self._clock()))
+            return
+        seen = await self.survey(claimed_elsewhere=False)
+        if seen.others:
+            text = f"the cluster holds {seen.others} of others; the benchmark writes under bench-{self.tier.name}-…"
+            self._emit(NoticeGiven(Level.INFO, text, self._clock()))
+        self._leftovers = tuple(name for name in seen.free if name != mine and name not in SHARED_NAMESPACES)
+        if self._leftovers:
+            self._emit(LeftoversFound(self._leftovers))
+
+    async def remove_leftovers(self) -> None:
+        """Remove the free namespaces found by `survey`, except this program's own seeded data."""
+        if self.settings.command != CLEAN:
+            # The dashboard may have been open for hours: this or another program may use some of them by now.
+            announced = set(self._leftovers) - {self._lease.namespace if self._lease is not None else ""}
+            self._leftovers = tuple(sorted(announced.intersection((await self.survey(claimed_elsewhere=False)).free)))
+        own = set(self.namespaces) if self.seeded else set()
+        removed = tuple(name for name in self._leftovers if name not in own)
+        await removal.remove(self._client, self._leader, removed, Progress(Phase.CLEANING, self._emit), self._stop)
+        if self._stop.is_set():
+            text = "stopped: data of earlier runs is still there"
+            self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+            return
+        kept = len(self._leftovers) - len(removed)
+        self._leftovers = ()
+        self._emit(LeftoversFound(()))
+        self._emit(
+            NoticeGiven(
+                Level.INFO,
+                f"{len(removed)} namespaces of earlier runs {await self.removal_text(removed)}"
+                + (f"; {kept} are in use by this run and go at its end" if kept else ""),
+                self._clock(),
+            )
+        )
+
+    async def removal_text(self, namespaces: Sequence[str]) -> str:
+        """Say on which members these namespaces are gone. Shared ones are left out: others may still write there."""
+        return await removal_text(self._client, self._monitor.view, set(namespaces) - set(SHARED_NAMESPACES))
+
+    async def seed(self, payload_bytes: int | None = None) -> None:
+        """Write the tier's keys and registry; a stop leaves it unseeded. Raises UsageError if over quota."""
+        (await self.space()).check("seeding", self.tier.keys, payload_bytes or self.default_value_bytes)
+        await check_value_size(self._client, self._leader(), payload_bytes or self.default_value_bytes)
+        self.dirty = True
+        self._seeded_keys = ()
+        self.seeded_bytes = payload_bytes or self.default_value_bytes
+        keys = await seeding.seed(
+            self._client,
+            self._leader,
+            self.tier,
+            self.seeded_bytes,
+            Progress(Phase.SEEDING, self._emit),
+            self._stop,
+        )
+        self.seeded = not self._stop.is_set()
+        self.keys = tuple(keys)
+        if self.seeded:
+            self._write_registry()
+
+    def _write_registry(self) -> None:
+        path = Path(self.settings.output_dir) / f"{self.tier.name}-key-registry.json"
+        try:
+            key_registry.write_registry(path, self.keys)
+            self.registry_files = (str(path),)
+        except (OSError, ResultsError) as error:
+            text = str(error) if isinstance(error, ResultsError) else f"{path} can't be written: {os_error_text(error)}"
+            self._emit(NoticeGiven(Level.ERROR, text, self._clock(), EXIT_UNWRITTEN))
+
+    async def reset(self) -> None:
+        """Restore the state after `seed`, or after `fill`, by removing what scenarios have written."""
+        await self._reset(self._stop)
+
+    async def _reset(self, stop: asyncio.Event) -> None:
+        (await self.space()).check("restoring the seeded keys", len(self.keys), self.seeded_bytes)
+        await self._before_removing()
+        try:
+            await self.remove_workload_keys(stop)
+            await seeding.reset_to_seeded(
+                self._client,
+                self._leader,
+                self.namespaces,
+                self.keys,
+                self.seeded_bytes,
+                Progress(Phase.CLEANING, self._emit),
+                stop,
+            )
+            await self.remove_spent_probe_keys()
+        except ClusterError:
+            self.seeded = False  # some seeded entries may be missing: the next run seeds again
+            if not stop.is_set():
+                raise
+
+    async def reseed(self, payload_bytes: int) -> None:
+        """Remove all data and seed values of this size. Cheaper than `reset` for large values, as nothing is read."""
+        await self._remove(self.namespaces, self._stop)
+        await self.remove_spent_probe_keys()
+        if not self._stop.is_set():
+            await self.seed(payload_bytes)
+
+    async def fill(self, count: int) -> None:
+        """Write ``count`` additional keys, which are then read like the seeded ones; fewer after a stop."""
+        (await self.space()).check("seeding", count, self.seeded_bytes)
+        self._seeded_keys = self._seeded_keys or self.keys
+        more = await seeding.fill(
+            self._client,
+            self._leader,
+            self.namespaces,
+            count,
+            self.seeded_bytes,
+            Progress(Phase.SEEDING, self._emit),
+            self._stop,
+        )
+        self.keys = (*self.keys, *more)
+
+    async def remove_filled(self) -> None:
+        """Remove the keys written by `fill`, even after a stop."""
+        if self._seeded_keys:
+            self.keys, self._seeded_keys = self._seeded_keys, ()
+            await self._reset(self._ending)
+
+    async def seed_workload_keys(self, workload: Workload, payload_bytes: int) -> KeySpace:
+        """Create a workload's own keys for one run; fewer after a stop. Raises UsageError if they would not fit."""
+        (await self.space()).check("seeding", workload.seeded_keys, workload.mean_bytes(payload_bytes))
+        listed = min(workload.list_size, workload.keys) if OperationKind.LIST in workload.mix else 0
+        keys = KeySpace(workload_namespaces(self.tier.name), secrets.token_hex(3), workload.keys, listed)
+        self._key_space, self.dirty = keys, True
+        if listed:  # what a killed run left there would be listed, too
+            await removal.remove(self._client, self._leader, keys.namespaces, lambda done, total: None, self._stop)
+        if workload.seeded_keys:
+            sizes, progress = workload.sizes(payload_bytes), Progress(Phase.SEEDING, self._emit)
+            await seeding.seed_key_space(self._client, self._leader, keys, sizes, progress, self._stop)
+        return keys
+
+    async def remove_workload_keys(self, stop: asyncio.Event | None = None) -> None:
+        """Remove the latest workload's own keys and its canaries, if there are any."""
+        keys, stop = self._key_space, stop or self._stop
+        if keys is None:
+            return
+        await self._before_removing()
+        await removal.remove(self._client, self._leader, keys.namespaces, Progress(Phase.CLEANING, self._emit), stop)
+        canary = key_prefix(keys.token)
+        await removal.remove_keys(self._client, self._leader, PROBE_NAMESPACE, lambda key: key.startswith(canary), stop)
+        if not stop.is_set():
+            self._key_space = None
+
+    async def remove_spent_probe_keys(self) -> None:
+        # Only these, because programs on other tiers share the namespace, and the probe still writes there.
+        await removal.remove_keys(
+            self._client, self._leader, PROBE_NAMESPACE, self._monitor.observer.is_retired_probe_key, self._stop
+        )
+
+    async def change_tier(self, name: str) -> None:
+        """Reserve the named tier and clean the current one, which a stop leaves reserved but unseeded.
+
+        Raises ClusterError, leaving the current tier as it is, if the new one is in use or writes fail.
+        """
+        if not self.claimed:
+            self.settings, self.tier = replace(self.settings, tier=name), TIERS[name]
+        elif name != self.tier.name:
+            # Before anything is removed, so that a refused claim changes nothing.
+            try:
+                other = await unless_stopped(self._acquire(name), self._stop)
+            except StoppedError:
+                return
+            try:
+                await self._remove(self.namespaces, self._stop)
+                await self.remove_spent_probe_keys()
+                if self._stop.is_set():
+                    await other.release(self._client, self._leader, within_s=RELEASE_TIMEOUT_AFTER_STOP_S)
+                    return
+                await self.release()
+            except BaseException:
+                await asyncio.shield(other.release(self._client, self._leader))
+                raise
+            self._lease = other
+            self.settings = replace(self.settings, tier=name)
+            self.tier = TIERS[name]
+            self.keys, self.registry_files = (), ()
+
+    async def _remove(self, namespaces: tuple[str, ...], stop: asyncio.Event) -> None:
+        await self._before_removing()
+        self.seeded = self.maybe_overwritten = False
+        await removal.remove(self._client, self._leader, namespaces, Progress(Phase.CLEANING, self._emit), stop)
+        await self.remove_workload_keys(stop)
+
+    async def _before_removing(self) -> None:
+        if self.before_removing is not None:
+            await self.before_removing()
+
+    async def clean(self) -> None:
+        """Remove all of this program's data: the namespaces of the tier and of the probe, and the lease."""
+        await self._remove((*self.namespaces, *SHARED_NAMESPACES), asyncio.Event())
+        await self.release()
+        self.dirty = False
+        if words := self._client.system.facts.after_cleaning:
+            removed = await self.removal_text((*self.namespaces, *workload_namespaces(self.tier.name)))
+            self._emit(NoticeGiven(Level.INFO, f"the benchmark's keys are {removed}; {words}", self._clock()))
+
+    async def release(self) -> None:
+        lease, self._lease = self._lease, None
+        if lease is not None:
+            await lease.release(self._client, self._leader)
+
+    def close(self) -> None:
+        """Release only the claim on this machine, without a request to the cluster."""
+        lease, self._lease = self._lease, None
+        with contextlib.suppress(ClusterError):
+            if lease is not None:
+                lease.release_local_lock()

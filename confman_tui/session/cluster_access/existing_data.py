@@ -1,0 +1,102 @@
+"""Existing data that is only read (``--namespace`` with ``--read-only``), never seeded, claimed or removed."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Sequence
+
+from confman_tui.clients.errors import KeyReadOnlyError
+from confman_tui.clients.leader_requests import StoppedError
+from confman_tui.clients.stopping import unless_stopped
+from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.session.cluster_access.dataset import Dataset, Progress
+from confman_tui.session.events import Level, NoticeGiven, Phase
+from confman_tui.settings.scenarios import CATALOGUE
+from confman_tui.systems import ETCD
+from confman_tui.workloads.data.removal import Survey
+
+MAX_KEYS = 100_000
+"""Shared equally among the namespaces. Listing more would strain the cluster."""
+
+
+class ExistingData(Dataset):
+    """The keys of the user's namespaces. Changing them raises UsageError; claiming and cleaning do nothing."""
+
+    @property
+    def namespaces(self) -> tuple[str, ...]:
+        """The named namespaces. Only etcd has keys with a leading slash; Consul's own client drops it, too."""
+        names = self.settings.namespaces
+        return names if self._client.system is ETCD else tuple(name.lstrip("/") or "/" for name in names)
+
+    async def count_keys(self, node: str) -> int:
+        """Count the cluster's keys or, for a user who may not count them, the keys that are read."""
+        with contextlib.suppress(KeyReadOnlyError):
+            return await super().count_keys(node)
+        return len(self.keys)
+
+    async def claim(self) -> None:
+        """Does nothing: a reader need not keep others out."""
+
+    async def announce_leftovers(self) -> None:
+        """Does nothing: leftovers could not be removed anyway."""
+
+    async def survey(self, *, claimed_elsewhere: bool = True) -> Survey:
+        return Survey("", (), ())
+
+    async def seed(self, payload_bytes: int | None = None) -> None:
+        """List the existing keys; after a stop they stay unknown. Raises ClusterError if a namespace is empty."""
+        keys: list[tuple[str, str]] = []
+        progress = Progress(Phase.SEEDING, self._emit)
+        with contextlib.suppress(StoppedError):
+            for number, name in enumerate(self.namespaces):
+                progress(number, len(self.namespaces))
+                found = await unless_stopped(self._keys_of(name, MAX_KEYS // len(self.namespaces)), self._stop)
+                if not found:
+                    raise ClusterError(f"--namespace {name}: the cluster has no keys in it")
+                keys += found
+        self.seeded = not self._stop.is_set()
+        self.keys = tuple(keys) if self.seeded else ()
+
+    async def _keys_of(self, name: str, max_keys: int) -> list[tuple[str, str]]:
+        node = self._leader() or self._monitor.live()[0]
+        found: list[tuple[str, str]] = []
+        async with contextlib.aclosing(self._client.each_entry(node, name, values=False)) as entries:
+            async for entry in entries:
+                if len(found) >= max_keys:
+                    text = f"--namespace {name}: only its first {max_keys:,} keys are read"
+                    self._emit(NoticeGiven(Level.INFO, text, self._clock()))
+                    break
+                found.append((name, entry.key))
+        return found
+
+    async def remove_leftovers(self) -> None:
+        raise UsageError("--read-only: nothing is removed from this cluster")
+
+    async def reset(self) -> None:
+        raise UsageError("--read-only: the data stays as it is")
+
+    async def reseed(self, payload_bytes: int) -> None:
+        raise UsageError("--read-only: the data stays as it is, so that payloads can't be varied")
+
+    async def fill(self, count: int) -> None:
+        raise UsageError("--read-only: no keys are added")
+
+    async def remove_filled(self) -> None:
+        """Does nothing: no entries were added."""
+
+    async def change_tier(self, name: str) -> None:
+        raise UsageError("--read-only: no tier is seeded; the keys of --namespace are read")
+
+    async def clean(self) -> None:
+        """Does nothing: this program has no data there."""
+
+
+def refuse_writes(read_only: bool, names: Sequence[str]) -> None:
+    """Raise UsageError if nothing may be written but one of these scenarios writes."""
+    reading = {scenario.name for scenario in CATALOGUE if scenario.workload.read_only}
+    writing = [name for name in names if read_only and name not in reading]
+    if writing:
+        raise UsageError(
+            f"--read-only: {', '.join(writing)} {'writes' if len(writing) == 1 else 'write'}; "
+            "only read-1u and read-10u can be run"
+        )

@@ -1,0 +1,187 @@
+"""Identifies the cluster from the settings: its nodes, system, protocol and credentials."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from functools import partial
+from ssl import SSLContext
+
+from confman_tui.clients.addresses import check_resolves, default_nodes, parse_node, parse_nodes
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.discovery.detection import DetectedSystem, find_system
+from confman_tui.clients.discovery.protocols import EtcdProtocolSupport, etcd_protocols
+from confman_tui.clients.tls import TlsOptions, context_for, make_context
+from confman_tui.cluster.discovery import TIMEOUT_S, read_membership
+from confman_tui.cluster.membership import Membership
+from confman_tui.core import event_loop
+from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.session.cluster_access.connect_errors import refuse_unusable
+from confman_tui.session.cluster_access.plugin_setup import configured_system, run_setup
+from confman_tui.settings import Settings
+from confman_tui.settings.options import BY_NAME
+from confman_tui.settings.options.cluster import AUTO
+from confman_tui.settings.setting import MONITORING
+from confman_tui.settings.values.numbers import format_size
+from confman_tui.settings.workload import Workload
+from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, ETCD, SYSTEMS
+from confman_tui.systems.cas import LimitsValues
+from confman_tui.systems.interface import GRPC, HTTP, Access, Account, System
+from confman_tui.systems.members import ListsMembers
+from confman_tui.systems.registry import reference
+
+
+@dataclass(frozen=True, slots=True)
+class ClusterFound:
+    """The nodes of an identified cluster, and how to access them."""
+
+    nodes: tuple[str, ...]
+    access: Access = CONFMANS_ACCESS
+    version: str = ""
+    """The server's version; empty if unknown."""
+    assumed: bool = False
+    """Whether no node has responded yet, so that the system or the protocol may turn out to be wrong."""
+    membership: Membership | None = None
+    """With ``nodes`` as its endpoints; None if the system does not list its members."""
+    offers_grpc: bool = False
+    """Whether workloads that prefer gRPC get it, whatever ``access`` says."""
+
+    def access_for(self, workload: Workload) -> Access:
+        return replace(self.access, protocol=GRPC) if workload.prefers_grpc and self.offers_grpc else self.access
+
+    @property
+    def title(self) -> str:
+        return f"{SYSTEMS[self.access.system].facts.title} {self.version}".strip()
+
+
+def nodes_of(settings: Settings) -> tuple[str, ...]:
+    """Return the nodes of ``--nodes`` or ``--host``, or the system's defaults. Raises UsageError if malformed."""
+    host, given = settings.host, settings.host != BY_NAME["host"].default
+    facts = None if settings.system == AUTO else configured_system(settings.system, settings).facts
+    if settings.nodes is not None:
+        nodes = parse_nodes(settings.nodes)
+    elif facts is None or facts.name in SYSTEMS:
+        nodes = default_nodes(host if given or facts is None else f"http://127.0.0.1:{facts.ports[0]}")
+    elif facts.ports:
+        nodes = tuple(f"{parse_node(host).rpartition(':')[0]}:{port}" for port in facts.ports)
+    else:
+        raise UsageError(f"{facts.title} has no default ports: name the nodes with --nodes URL,URL,URL")
+    host = parse_node(host)
+    if given and host not in nodes:
+        raise UsageError(
+            f"--host {host} is not among --nodes {','.join(nodes)}: name it there too, or leave --host out"
+        )
+    return nodes
+
+
+def api_key_for(system: System, settings: Settings) -> str:
+    """Return the API key, or "" if the system takes none. The default key is sent only to Confman."""
+    is_for_it = system is CONFMAN or settings.api_key != BY_NAME["api-key"].default
+    return settings.api_key if system.facts.takes_key and is_for_it else ""
+
+
+async def _with_members(found: ClusterFound, settings: Settings) -> ClusterFound:
+    """Add the membership, what a plug-in's setup detects, and with ``--discover`` the other members' endpoints."""
+    system = SYSTEMS[found.access.system]
+    if not (isinstance(system, ListsMembers) or system.facts.is_plugin):
+        return found
+    # Members may advertise https although the given endpoints are http.
+    options = TlsOptions.of(settings)
+    tls = make_context(options) if settings.discover else context_for(found.nodes, options)
+    timeout_s = max(TIMEOUT_S, 4 * settings.poll_timeout_s)
+    async with ClusterClient(
+        api_key_for(system, settings), nodes=found.nodes, tls=tls, access=found.access, timeout_s=timeout_s
+    ) as client:
+        detected = await run_setup(client, found.nodes, settings)
+        membership = await read_membership(client, found.nodes, discover=settings.discover, timeout_s=timeout_s)
+        access = replace(found.access, system=reference(found.access.system, detected), account=client.account)
+    return replace(found, nodes=membership.endpoints, membership=membership, access=access)
+
+
+async def _identify(
+    settings: Settings, nodes: tuple[str, ...], tls: SSLContext, known: System | None, *, demo: bool
+) -> tuple[DetectedSystem | None, EtcdProtocolSupport]:
+    """Return the system (None if no node responds) and, for etcd, the protocols that it serves."""
+    found, failure, served = None, None, EtcdProtocolSupport()
+    try:
+        among = (known,) if known else SYSTEMS.values()
+        found = DetectedSystem(known) if known is CONFMAN else await find_system(nodes, tls, among)
+    except ClusterError as error:
+        failure = error
+    if settings.protocol != HTTP and (found.system if found else known) in (ETCD, None):
+        served = await etcd_protocols(nodes, tls)
+        if served.version is not None:
+            return DetectedSystem(ETCD, served.version), served
+    if failure is not None or (found is None and not demo):
+        await refuse_unusable(settings, nodes, known)
+    if failure is not None:
+        raise failure
+    return found, served
+
+
+def _protocol(settings: Settings, system: System, served: EtcdProtocolSupport) -> str:
+    """Choose the protocol for polls, seeding, verification, and workloads without a preference."""
+    if settings.protocol != GRPC:
+        return GRPC if HTTP in served.lacking else HTTP
+    if system is not ETCD:
+        raise UsageError(f"--protocol grpc is for etcd; {system.facts.title} takes http or auto")
+    if GRPC in served.lacking:
+        raise ClusterError(f"{served.lacking[GRPC]} serves etcd's JSON gateway but not gRPC: use --protocol http")
+    return GRPC
+
+
+async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> ClusterFound:
+    """Identify the nodes of the settings, or the ``demo`` nodes (Confman unless another system is named).
+
+    Raises UsageError for a malformed or unresolvable node, a setting that does not fit the system, or nodes of
+    different clusters. Raises ClusterError if the system is unknown.
+    """
+    nodes = demo or nodes_of(settings)
+    unresolved = []
+    for node in () if demo else nodes:
+        try:
+            await event_loop.in_daemon_thread(partial(check_resolves, node))
+        except UsageError as error:
+            unresolved.append(error)
+            if settings.command not in MONITORING or len(unresolved) == len(nodes):
+                raise unresolved[0] from None
+    known = configured_system(settings.system, settings) if settings.system != AUTO else CONFMAN if demo else None
+    tls = context_for(nodes, TlsOptions.of(settings))
+    found, served = await _identify(settings, nodes, tls, known, demo=bool(demo))
+    system = found.system if found is not None else known or (ETCD if settings.protocol == GRPC else CONFMAN)
+    system = configured_system(SYSTEMS.reference_to(system), settings)
+    facts = system.facts
+    if settings.user and facts.takes_key:
+        raise UsageError(f"--user is for systems with users; these nodes are {facts.title}, which takes an API key")
+    if settings.consistency and settings.consistency not in facts.consistencies:
+        offered = f"offer {' or '.join(facts.consistencies)}"
+        alone = "have no consistency option; leave it out"
+        raise UsageError(f"--consistency: {facts.title}'s nodes {offered if facts.consistencies else alone}")
+    largest = max((settings.payload_bytes, *settings.payload_steps))
+    may_fit = isinstance(system, LimitsValues) or (facts.compresses and (demo or settings.payload_kind == "json"))
+    if largest > facts.largest_value and not may_fit:
+        raise UsageError(
+            f"--payload: {format_size(largest)} is too large; {facts.title} takes {format_size(facts.largest_value)}"
+        )
+    account = Account.of(settings.user, settings.password)
+    cluster = ClusterFound(
+        nodes,
+        Access(SYSTEMS.reference_to(system), account, settings.consistency or "", _protocol(settings, system, served)),
+        found.version if found is not None else "",
+        assumed=found is None and known in (None, ETCD) and not demo,
+        offers_grpc=system is ETCD and settings.protocol != HTTP and GRPC not in served.lacking,
+    )
+    listed = await _with_members(cluster, settings)
+    discovered = tuple(node for node in listed.nodes if node not in nodes)
+    if system is not ETCD or not discovered:
+        return listed
+    # With --listen-client-http-urls, the advertised ports serve only one protocol, and the given ones maybe the other.
+    lacking = (await etcd_protocols(discovered, make_context(TlsOptions.of(settings)))).lacking
+    protocol = listed.access.protocol
+    if protocol not in lacking:
+        return replace(listed, offers_grpc=listed.offers_grpc and GRPC not in lacking)
+    if settings.protocol == protocol:
+        raise ClusterError(f"--discover: {lacking[protocol]} does not serve {protocol}: leave --protocol out")
+    other = HTTP if protocol == GRPC else GRPC
+    nodes = discovered if other in served.lacking else nodes
+    access = replace(cluster.access, protocol=other)
+    return await _with_members(replace(cluster, nodes=nodes, access=access, offers_grpc=other == GRPC), settings)

@@ -1,0 +1,65 @@
+"""Loads the system that the settings name, refuses what a plug-in can't do, and lets it prepare the cluster."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import RETRYABLE
+from confman_tui.core.clock import now
+from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.plugin import PluginError, Steps
+from confman_tui.settings import Settings
+from confman_tui.settings.setting import CLEAN, MONITORING
+from confman_tui.systems import SYSTEMS
+from confman_tui.systems.interface import System
+from confman_tui.systems.plugin_system import PluginSystem, failure_text
+from confman_tui.systems.registry import reference
+
+_RETRY_S = 0.25
+
+
+def configured_system(name: str, settings: Settings) -> System:
+    """Load a system with the user's options. Raises UsageError if that fails, or if it can't do what is asked."""
+    system = SYSTEMS[reference(name, dict(settings.system_options))]
+    if isinstance(system, PluginSystem):
+        title = system.facts.title
+        if settings.namespaces:
+            raise UsageError(f"--namespace is not available for {title}: only keys that begin with bench- are read")
+        if (settings.command == CLEAN or settings.no_cleanup) and not system.facts.lists_keys:
+            asked = "--no-cleanup" if settings.no_cleanup else CLEAN
+            raise UsageError(f"{asked} needs a plug-in with `keys`: without it, {title}'s leftovers can't be found")
+    return system
+
+
+async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Settings) -> dict[str, str]:
+    """Run `Plugin.setup` on the first node that can serve it, and return the detected options. Commands that write wait
+    up to ``--wait`` for such a node; monitoring goes on without one."""
+    system, writing = client.system, settings.command not in MONITORING
+    if not isinstance(system, PluginSystem) or not system.plugin.supports("setup"):
+        return {}
+
+    def steps() -> Steps[Mapping[str, object] | PluginError | None]:
+        try:
+            return (yield from system.plugin.setup(writing))
+        except PluginError as error:
+            return error
+
+    deadline = now() + settings.wait_s
+    while True:
+        for node in nodes:
+            try:
+                return await client.run_steps(node, steps, _detected_options)
+            except ClusterError as error:
+                if writing and (not isinstance(error, RETRYABLE) or (node == nodes[-1] and now() > deadline)):
+                    raise
+        if not writing:
+            return {}
+        await asyncio.sleep(_RETRY_S)
+
+
+def _detected_options(detected: Mapping[str, object] | PluginError | None) -> dict[str, str]:
+    if isinstance(detected, PluginError):
+        raise UsageError(failure_text(detected))
+    return {key: str(value) for key, value in (detected or {}).items()}

@@ -1,0 +1,211 @@
+"""Saves a session's runs, each in a folder created before it begins. On errors, a run goes on without one.
+
+Each repeat (``--repeat``) has its own folder, since comparisons count runs; ``group`` links them. A series has a
+folder, which is the ``parent`` of its steps' folders. A drill and its load share one.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Mapping
+from typing import Any, Protocol
+
+from confman_tui.cluster.watch_summary import WatchSummary
+from confman_tui.core.clock import Clock
+from confman_tui.core.errors import EXIT_UNWRITTEN
+from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.model import DrillEnded, RunSeries, SeriesKind
+from confman_tui.results.store.manifest import ManifestMetrics, RunKind
+from confman_tui.results.store.manifest_fields import verdict_fields
+from confman_tui.results.store.process_info import RunEnvironment, collect_environment
+from confman_tui.results.store.run_folder import RunFolder, id_for
+from confman_tui.results.store.writer import ResultWriter
+from confman_tui.results.verdict import Verdict
+from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.event_log.recording import Recording, StateEvents
+from confman_tui.session.events import Event, Level, Phase, PhaseChanged, ScenarioEnded
+from confman_tui.session.saving.run_manifest import manifest_fields_of_plan, manifest_for
+from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.settings import Settings
+from confman_tui.settings.fault_schedule import format_schedule
+from confman_tui.settings.scenarios import DRILL_NAME, name_with_users
+from confman_tui.settings.setting import WATCH
+
+
+class SavingSession(Protocol):
+    """What this module needs from `confman_tui.session.session.Session`."""
+
+    clock: Clock
+
+    @property
+    def cluster(self) -> ClusterConnection: ...
+
+    def cluster_summary(self) -> dict[str, object]: ...
+
+    def notice(self, text: str, level: Level, *, exit_code: int) -> None: ...
+
+
+class RunSaver:
+    """Manages the folders and event recordings of the runs in progress. Used on the session's loop."""
+
+    def __init__(self, session: SavingSession) -> None:
+        self._session = session
+        self._environment: RunEnvironment | None = None
+        self._state = StateEvents()
+        self._run: Recording | None = None
+        """The recording of the latest run; None after its end."""
+        self._series: Recording | None = None
+        self._series_folders: dict[str, RunFolder] = {}
+        self._series_group = self._group = ""
+        """The ID of the first of the repeated runs in progress."""
+
+    async def collect_environment(self) -> None:
+        """Collect facts about the machine and the program before the first run; reads some files."""
+        if self._environment is None:
+            self._environment = await asyncio.to_thread(collect_environment)
+
+    def record_event(self, event: Event) -> None:
+        self._state.update(event)
+        run, series = self._run, self._series
+        if run is None and series is None:
+            return
+        at = self._session.clock()
+        for recording in (run, series):
+            if recording is not None:
+                recording.write(at, event)
+        if run is None:
+            return
+        if isinstance(event, DrillEnded) or (
+            isinstance(event, ScenarioEnded) and event.result.catalogue_name != DRILL_NAME
+        ):
+            run.end_soon(at)
+        elif run.is_over(at):
+            self._end_run()
+        elif isinstance(event, PhaseChanged) and event.phase is Phase.IDLE:
+            run.end_soon(at)  # at the latest here, in case the run failed
+
+    # -- runs
+
+    def begin_run(self, run: ScenarioRun, *, number: int, runs: int) -> None:
+        """Create a run's folder just before its first users start."""
+        self._end_run()
+        parent = self._series.folder.id if self._series is not None else ""
+        kind: RunKind = "drill" if run.name == DRILL_NAME else "step" if run.is_step else "scenario"
+        if number == 1:
+            self._group = ""
+        more = manifest_fields_of_plan(run.plan, run.entries_before) | {"faults": format_schedule(run.faults.schedule)}
+        more |= {"parent": parent, "repeat": number, "repeats": runs, "group": self._group}
+        # a step of a series has the scenario's plain name, without its number of users
+        plan = run.plan
+        name = name_with_users(plan.scenario, plan.users) if run.is_step and plan.rate is None else run.name
+        folder = self._new_folder(kind, name, run.settings, more)
+        if folder is not None and runs > 1 and number == 1:
+            self._group = folder.id
+            self._update_manifest(folder, group=folder.id)
+        run.writer.folder = folder
+        self._run = self._start_recording(folder)
+
+    def _end_run(self) -> None:
+        recording, self._run = self._run, None
+        if recording is not None:
+            self._close_recording(recording)
+
+    def _close_recording(self, recording: Recording) -> None:
+        recording.close()
+        if not recording.folder.manifest.complete and recording.folder.manifest.ended is None:
+            self._update_manifest(recording.folder, ended=self._session.clock())
+
+    # -- series
+
+    def begin_series(self, series: RunSeries, settings: Settings, fields: Mapping[str, Any] | None = None) -> str:
+        """Create the folder of a series or sweep; later runs are its steps. Returns its ID, or "" on failure."""
+        self._end_run()
+        sweep = series.kind is SeriesKind.ENTRIES
+        name = "sweep" if sweep else f"{series.scenarios[0]}-{series.kind}"
+        more = {"of_scenario": "" if sweep else series.scenarios[0], "duration_s": None, "reads": settings.reads}
+        folder = self._new_folder("sweep" if sweep else "series", name, settings, {**more, **(fields or {})})
+        if folder is not None and folder.manifest.repeats > 1:
+            self._series_group = folder.id if folder.manifest.repeat == 1 else self._series_group
+            self._update_manifest(folder, group=self._series_group)
+        self._series = self._start_recording(folder)
+        if folder is None:
+            return ""
+        self._series_folders[folder.id] = folder
+        return folder.id
+
+    def end_series(self, ended: RunSeries, settings: Settings) -> RunSeries:
+        """Save a series that is over or was stopped; returns it with the names of its files."""
+        at, folder = self._session.clock(), self._series_folders.get(ended.run_id)
+        return self.amend_series(ended, settings, ended=at, duration_s=at - folder.manifest.started if folder else None)
+
+    def amend_series(self, series: RunSeries, settings: Settings, /, **manifest: Any) -> RunSeries:
+        """Save a series again, after late phantoms were found in one of its steps."""
+        folder = self._series_folders.get(series.run_id)
+        return ResultWriter(settings, self._session.cluster_summary, self._report_error, folder).series(
+            series, **manifest
+        )
+
+    def close_series_recording(self) -> None:
+        """Finish the recording after the series' end was reported."""
+        recording, self._series = self._series, None
+        if recording is not None:
+            self._close_recording(recording)
+
+    def drop_series(self) -> None:
+        """Remove the folder of a series without any measured step."""
+        recording, self._series = self._series, None
+        if recording is not None:
+            recording.close()
+            recording.folder.discard()
+
+    # -- a watch
+
+    def begin_watch(self, settings: Settings) -> None:
+        at = self._session.clock()
+        more = {"id": id_for(at, WATCH), "tier": "", "payload_bytes": None}
+        self._series = self._start_recording(self._new_folder("watch", WATCH, settings, more), sparse=True)
+
+    def end_watch(self, watched: WatchSummary, verdict: Verdict) -> None:
+        if self._series is not None:
+            at, folder = self._session.clock(), self._series.folder
+            figures = ManifestMetrics(elections=sum(watched.elections.values()), **verdict_fields(verdict))
+            duration_s = at - folder.manifest.started
+            self._update_manifest(folder, complete=True, ended=at, duration_s=duration_s, figures=figures)
+
+    # -- errors
+
+    def _new_folder(self, kind: RunKind, name: str, settings: Settings, more: dict[str, Any]) -> RunFolder | None:
+        session = self._session
+        here = self._environment or collect_environment()
+        manifest = manifest_for(kind, name, session.clock(), settings, session.cluster, here, **more)
+        try:
+            return RunFolder(settings.output_dir, manifest)
+        except ResultsError as error:
+            self._report_error(error)
+            return None
+
+    def _start_recording(self, folder: RunFolder | None, *, sparse: bool = False) -> Recording | None:
+        if folder is None:
+            return None
+        loop = asyncio.get_running_loop()
+
+        def complain(sentence: str) -> None:
+            # on the writing thread; the loop may be gone if the user left at once
+            with contextlib.suppress(RuntimeError):
+                loop.call_soon_threadsafe(self._report_error, sentence)
+
+        return Recording(folder, self._session.clock(), self._state, complain, sparse=sparse)
+
+    def _update_manifest(self, folder: RunFolder, **changes: Any) -> None:
+        try:
+            folder.update(**changes)
+        except ResultsError as error:
+            self._report_error(error)
+
+    def _report_error(self, error: ResultsError | str) -> None:
+        self._session.notice(str(error), Level.ERROR, exit_code=EXIT_UNWRITTEN)
+
+    def close(self) -> None:
+        self._end_run()
+        self.close_series_recording()

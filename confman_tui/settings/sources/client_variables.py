@@ -1,0 +1,138 @@
+"""``--from-env``: translates the environment variables of ``etcdctl`` and ``consul`` into settings."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+
+from confman_tui.core.errors import UsageError
+from confman_tui.settings import values
+from confman_tui.settings.sources import settings_file
+from confman_tui.settings.sources.origins import Origin, Rank
+from confman_tui.settings.values.input_text import tidy
+from confman_tui.systems import SYSTEMS
+
+_SETTING_BY_VARIABLE = {
+    "etcd": {
+        "ETCDCTL_ENDPOINTS": "nodes",
+        "ETCDCTL_CACERT": "ca-file",
+        "ETCDCTL_CERT": "cert",
+        "ETCDCTL_KEY": "key",
+        "ETCDCTL_USER": "user",
+        "ETCDCTL_PASSWORD": "password",
+        "ETCDCTL_INSECURE_SKIP_TLS_VERIFY": "insecure",
+    },
+    "consul": {
+        "CONSUL_HTTP_ADDR": "nodes",
+        "CONSUL_CACERT": "ca-file",
+        "CONSUL_CLIENT_CERT": "cert",
+        "CONSUL_CLIENT_KEY": "key",
+        "CONSUL_TLS_SERVER_NAME": "tls-server-name",
+        "CONSUL_HTTP_TOKEN": "api-key",
+        "CONSUL_HTTP_TOKEN_FILE": "api-key",
+    },
+}
+"""By system and variable. Of two variables for one setting, the later one wins."""
+_UNSUPPORTED = {
+    "etcd": {
+        "ETCDCTL_DISCOVERY_SRV": "list the endpoints in ETCDCTL_ENDPOINTS",
+        "ETCDCTL_AUTH_JWT_TOKEN": "log in with ETCDCTL_USER and ETCDCTL_PASSWORD",
+    },
+    "consul": {
+        "CONSUL_CAPATH": "name one file in CONSUL_CACERT, or the folder in SSL_CERT_DIR",
+        "CONSUL_HTTP_AUTH": "connect to the servers directly, with a token",
+        "CONSUL_NAMESPACE": "use a token of that namespace",
+        "CONSUL_PARTITION": "use a token of that partition",
+    },
+}
+"""Variables that would change where requests go or who is trusted, each with what to do instead."""
+
+
+def variables_set(environ: Mapping[str, str]) -> list[str]:
+    return [name for table in _SETTING_BY_VARIABLE.values() for name in table if environ.get(name)]
+
+
+def read(environ: Mapping[str, str], system: str, flags: Mapping[str, Origin] | None = None) -> dict[str, Origin]:
+    """Return the settings from a system's non-empty variables, overridden by ``flags``; always with endpoints.
+
+    ``auto`` means the only system that has variables set. The variables' TLS switch also applies to endpoints in
+    ``flags``. Raise UsageError if none are set, both systems' are, or one can't be used.
+    """
+    system, flags = _choose_system(environ, system), flags or {}
+    for name, instead in _UNSUPPORTED[system].items():
+        if environ.get(name, "") not in ("", "default"):
+            raise UsageError(f"--from-env: {name} is not supported; unset it and {instead}")
+    found = {
+        "system": ("--from-env", system),
+        "nodes": ("--from-env", f"127.0.0.1:{SYSTEMS[system].facts.ports[0]}"),
+        **{
+            setting: (name, environ[name])
+            for name, setting in _SETTING_BY_VARIABLE[system].items()
+            if environ.get(name)
+        },
+    }
+    if system == "etcd":
+        tls = not _boolean_variable(environ, "ETCDCTL_INSECURE_TRANSPORT", default=True)
+        if "insecure" in found:
+            found["insecure"] = (
+                found["insecure"][0],
+                str(_boolean_variable(environ, found["insecure"][0], default=False)),
+            )
+        user, colon, password = environ.get("ETCDCTL_USER", "").partition(":")
+        if colon:
+            # Split even beside ETCDCTL_PASSWORD: the user's name is shown and saved.
+            found = {"password": ("ETCDCTL_USER", password), **found, "user": ("ETCDCTL_USER", user)}
+    else:
+        tls = _boolean_variable(environ, "CONSUL_HTTP_SSL", default=False)
+        if not _boolean_variable(environ, "CONSUL_HTTP_SSL_VERIFY", default=True):
+            found["insecure"] = ("CONSUL_HTTP_SSL_VERIFY", "true")
+        if path := environ.get("CONSUL_HTTP_TOKEN_FILE"):
+            found["api-key"] = ("CONSUL_HTTP_TOKEN_FILE", _read_token_file(path))
+    if "host" in flags:
+        del found["nodes"]
+    origins = {setting: Origin(Rank.CHOSEN, where, text) for setting, (where, text) in found.items()} | dict(flags)
+    for name in origins.keys() & {"host", "nodes"}:
+        # Certificates make etcdctl use TLS, as they do here; consul goes by its switch alone.
+        if tls or (system == "consul" and name not in flags):
+            origins[name] = replace(origins[name], text=_with_scheme(origins[name].text or "", system, tls=tls))
+    return origins
+
+
+def _with_scheme(addresses: str, system: str, *, tls: bool) -> str:
+    """Complete addresses as the system's client does. Consul's takes a bare host, and keeps TLS despite http://."""
+    if system != "consul":
+        return values.with_scheme(addresses, tls=tls)
+    scheme = "https://" if tls else "http://"
+    bare = (re.sub("(?i)^http://", "", tidy(part)) for part in tidy(addresses).split(","))
+    return ",".join(part if "://" in part or not part else scheme + part for part in bare)
+
+
+def _choose_system(environ: Mapping[str, str], named: str) -> str:
+    if named in SYSTEMS and named not in _SETTING_BY_VARIABLE:
+        raise UsageError(f"--from-env reads the variables of etcdctl or consul, so it does not go with {named}")
+    candidates = [named] if named in _SETTING_BY_VARIABLE else list(_SETTING_BY_VARIABLE)
+    present = [system for system in candidates if any(map(environ.get, _SETTING_BY_VARIABLE[system]))]
+    if not present:
+        examples = " or ".join(next(iter(_SETTING_BY_VARIABLE[system])) for system in candidates)
+        raise UsageError(f"--from-env: no endpoints or credentials are set; export {examples}")
+    if len(present) > 1:
+        raise UsageError("--from-env: both ETCDCTL_* and CONSUL_* are set; add --system etcd or --system consul")
+    return present[0]
+
+
+def _boolean_variable(environ: Mapping[str, str], name: str, *, default: bool) -> bool:
+    text = environ.get(name, "")
+    try:
+        return values.boolean({"t": "true", "f": "false"}.get(text.lower(), text)) if text else default
+    except ValueError as error:
+        raise UsageError(f"{name}: {error}") from None
+
+
+def _read_token_file(path: str) -> str:
+    try:
+        return settings_file.read_text(Path(path.strip()))
+    except (OSError, ValueError, UsageError) as error:
+        why = error.strerror if isinstance(error, OSError) else "it is not a small text file"
+        raise UsageError(f"CONSUL_HTTP_TOKEN_FILE: the file can't be read: {why}") from None

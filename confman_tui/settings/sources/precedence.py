@@ -1,0 +1,86 @@
+"""Finds the source of each setting: a flag, ``--from-env``, a variable, a context or the rest of the settings file."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from confman_tui.core.errors import UsageError
+from confman_tui.settings import values
+from confman_tui.settings.fault_means import FLAGS as FAULT_COMMANDS
+from confman_tui.settings.options import SETTINGS
+from confman_tui.settings.sources import client_variables
+from confman_tui.settings.sources.origins import Origin, Rank
+from confman_tui.settings.sources.settings_file import FileSettings
+
+Flags = Mapping[str, str | bool | Sequence[str]]
+"""Values from the command line by setting's name: a text, True for a switch, or a list of texts."""
+_Layer = dict[str, Origin]
+
+_ENDPOINTS = ("nodes", "host", "demo")
+_CLUSTER_SPECIFIC = frozenset(
+    (
+        *_ENDPOINTS,
+        *("system", "api-key", "user", "password", "cert", "key", "ca-file", "tls-server-name", "insecure"),
+        *("allow-faults", *FAULT_COMMANDS),
+    )
+)
+"""Settings that belong to the endpoints beside them, and must not be applied to another cluster."""
+
+
+def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, path: Path | None) -> _Layer:
+    """Return each given setting's winning source. Raise UsageError for a bad context or ``--from-env``."""
+    typed = {name: Origin(Rank.FLAG, "flag", _text(value)) for name, value in flags.items()}
+    variables = {
+        setting.name: Origin(Rank.ENVIRONMENT, setting.env, environ[setting.env])
+        for setting in SETTINGS
+        if setting.env is not None and environ.get(setting.env)
+    }
+    in_file = {name: Origin(Rank.FILE, str(path), text) for name, text in file.texts.items()}
+    if len(rivals := [name for name in ("context", "from-env", "demo") if flags.get(name)]) > 1:
+        raise UsageError(f"--{rivals[0]} and --{rivals[1]} each choose a cluster; leave one of the two out")
+    # A default context does not apply when a source of higher rank names a cluster.
+    if _names_cluster(typed):
+        variables.pop("context", None)
+    if _names_cluster(typed) or _names_cluster(variables):
+        in_file.pop("context", None)
+    if flags.get("from-env"):
+        inherited = _without_cluster_settings(in_file) | _without_cluster_settings(variables)
+        system = (inherited | typed).get("system")
+        return inherited | client_variables.read(environ, (system.text or "").strip().lower() if system else "", typed)
+    if (name := (in_file | variables | typed).get("context")) is None:
+        return in_file | variables | typed
+    context = _context(name, file, path)
+    if _names_cluster(context):
+        return _without_cluster_settings(in_file) | context | _without_cluster_settings(variables) | typed
+    # Without endpoints of its own, its name says nothing about the cluster of a saved run.
+    return in_file | context | variables | typed | {"context": replace(name, text=None)}
+
+
+def _text(value: str | bool | Sequence[str]) -> str:
+    if isinstance(value, bool):
+        return str(value).lower()
+    return value if isinstance(value, str) else ",".join(value)
+
+
+def _names_cluster(layer: _Layer) -> bool:
+    return any(
+        (layer[name].text or "").lower() not in values.FALSE for name in (*_ENDPOINTS, "from-env") if name in layer
+    )
+
+
+def _without_cluster_settings(layer: _Layer) -> _Layer:
+    """Drop a source's cluster-specific settings if it names a cluster of its own."""
+    if not _names_cluster(layer):
+        return layer
+    return {name: origin for name, origin in layer.items() if name not in _CLUSTER_SPECIFIC}
+
+
+def _context(chosen: Origin, file: FileSettings, path: Path | None) -> _Layer:
+    name = (chosen.text or "").strip()
+    if name not in file.contexts:
+        source = {Rank.FLAG: "--context", Rank.FILE: "context"}.get(chosen.rank, chosen.where)
+        known = f"choose from {', '.join(file.contexts)}" if file.contexts else "add a table [contexts.NAME] to it"
+        raise UsageError(f"{source}: {values.quote_input(name)} is not a context in {path}; {known}")
+    return {key: Origin(Rank.FILE, f"{path} [contexts.{name}]", text) for key, text in file.contexts[name].items()}

@@ -1,0 +1,173 @@
+"""Reads the settings file: TOML with keys named like the flags, ``[contexts.NAME]`` tables, and ``[keys]``."""
+
+from __future__ import annotations
+
+import os
+import stat
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from confman_tui.core.errors import UsageError
+from confman_tui.core.text_encoding import decode_text
+from confman_tui.settings import values
+from confman_tui.settings.options import SETTINGS
+from confman_tui.settings.setting import Setting
+
+KEYS_TABLE, CONTEXTS_TABLE = "keys", "contexts"
+_FILE_SETTINGS = {
+    setting.name: setting for setting in SETTINGS if setting.in_file or not (setting.flag_only or setting.env_only)
+}
+_ALIASES = {setting.alias.removeprefix("--"): setting.name for setting in SETTINGS if setting.alias}
+_MAX_FILE_BYTES = 1024 * 1024
+
+
+@dataclass(frozen=True, slots=True)
+class FileSettings:
+    """The content of a settings file."""
+
+    texts: Mapping[str, str] = field(default_factory=dict)
+    """The values by setting, as a flag would have them."""
+    keys: Mapping[str, str] = field(default_factory=dict)
+    contexts: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+
+
+def read(path: Path) -> FileSettings:
+    """Read the settings file; empty if it does not exist. Raise UsageError if it is unreadable or invalid."""
+    table = _normalise_keys(str(path), read_toml(path, "settings file", 'users = 10 or tier = "large"') or {})
+    keys, contexts = _key_bindings(path, table.pop(KEYS_TABLE, {})), _contexts(path, table.pop(CONTEXTS_TABLE, {}))
+    return FileSettings(_flag_texts(str(path), table), keys, contexts)
+
+
+def _normalise_keys(where: str, table: Mapping[str, object]) -> dict[str, object]:
+    """Respell each key as its flag. Raise UsageError for unknown and repeated keys."""
+    named: dict[str, object] = {}
+    for written, value in table.items():
+        name = written.lower().replace("_", "-")
+        name = _ALIASES.get(name, name)
+        if name in named:
+            raise UsageError(f"{where}: {name} is there twice; leave one of the two out")
+        if name not in (*_FILE_SETTINGS, KEYS_TABLE, CONTEXTS_TABLE):
+            raise UsageError(f"{where}: {_unknown_key_message(written)}")
+        named[name] = value
+    return named
+
+
+def _flag_texts(where: str, table: Mapping[str, object]) -> dict[str, str]:
+    return {name: _flag_text(where, _FILE_SETTINGS[name], value) for name, value in table.items()}
+
+
+def _contexts(path: Path, tables: object) -> dict[str, dict[str, str]]:
+    if not (isinstance(tables, dict) and all(isinstance(table, dict) for table in tables.values())):
+        raise UsageError(f'{path}: each context must be a table: [contexts.NAME], then lines such as nodes = "…"')
+    contexts = {}
+    for name, written in tables.items():
+        try:
+            where = f"{path} [contexts.{values.label(name)}]"
+        except ValueError as error:
+            raise UsageError(f"{path}: the name of a context {error}") from None
+        table = _normalise_keys(where, written)
+        if misplaced := table.keys() & {"context", KEYS_TABLE, CONTEXTS_TABLE}:
+            raise UsageError(f"{where}: {min(misplaced)} belongs at the top of the file, before the first context")
+        contexts[name] = _flag_texts(where, table)
+    return contexts
+
+
+def read_toml(path: Path, what: str, example: str) -> dict[str, object] | None:
+    """Read a TOML file; None if it is missing. A UsageError calls the file ``what`` and shows ``example``."""
+    try:
+        return _parse_toml(path, read_text(path, what), what, example)
+    except (FileNotFoundError, NotADirectoryError):
+        return None
+    except OSError as error:
+        raise UsageError(f"{path}: can't be read: {error.strerror or error}") from error
+    except ValueError as error:
+        raise UsageError(f"{path}: {error}") from error
+
+
+def _parse_toml(path: Path, text: str, what: str, example: str) -> dict[str, object]:
+    import tomllib  # imported here, since most users have no such file and the program starts faster without it
+
+    try:
+        try:
+            return tomllib.loads(text)
+        except tomllib.TOMLDecodeError as error:
+            try:
+                # word processors write quotes and blanks that TOML doesn't know
+                return tomllib.loads("\n".join(map(values.replace_lookalikes, text.split("\n"))))
+            except tomllib.TOMLDecodeError:
+                why = f"is not TOML: {error}; a line looks like {example}"
+                raise UsageError(f"{path}: {why}") from None
+    except RecursionError:
+        raise UsageError(f"{path}: is nested too deeply: a {what} holds keys, lists and tables") from None
+
+
+def read_text(path: Path, what: str = "settings file") -> str:
+    """Read a regular text file of up to 1 MB. Never blocks, as opening a pipe would."""
+    descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
+    try:
+        found = os.fstat(descriptor)
+        if not stat.S_ISREG(found.st_mode):
+            raise UsageError(f"{path}: is not a regular file")
+        if found.st_size > _MAX_FILE_BYTES:
+            raise UsageError(f"{path}: is larger than 1 MB, the limit for a {what}")
+        return decode_text(os.read(descriptor, _MAX_FILE_BYTES))
+    finally:
+        os.close(descriptor)
+
+
+def _unknown_key_message(name: str) -> str:
+    close = values.closest(name.lower().replace("_", "-"), _FILE_SETTINGS)
+    hint = f"did you mean {close}? K" if close else "k"
+    known = ", ".join((*_FILE_SETTINGS, f"[{CONTEXTS_TABLE}.NAME]", f"[{KEYS_TABLE}]"))
+    return f"the key {values.quote_input(name)} is not known; {hint}nown keys: {known}"
+
+
+def _flag_text(path: str, setting: Setting, value: object) -> str:
+    """Convert a TOML value to the text that a flag would have, so that one parser serves all sources."""
+    if isinstance(value, bool) and (setting.switch or values.OFF in setting.metavar):
+        return str(value).lower()
+    if setting.listed and isinstance(value, list) and all(_is_scalar(item) for item in value):
+        return ", ".join(map(_scalar_text, value))
+    if setting.by_scenario and isinstance(value, dict):
+        return ",".join(_scenario_prefixed_texts(path, setting, value))
+    if _is_scalar(value):
+        return _scalar_text(value)
+    if setting.switch:
+        raise UsageError(f"{path}: {setting.name}: must be true or false")
+    array = " or an array of them" if setting.listed else ""
+    raise UsageError(f"{path}: {setting.name}: must be a string or a number{array}")
+
+
+def _scenario_prefixed_texts(path: str, setting: Setting, table: dict[str, object]) -> list[str]:
+    texts = []
+    for name, value in table.items():
+        values_of = value if isinstance(value, list) else [value]
+        for one in values_of:
+            if not isinstance(one, str):
+                raise UsageError(f"{path}: [{setting.name}] {name}: must be a string or an array of strings")
+            texts += [f"{name}: {part.strip()}" for part in setting.parts(one)]
+    return texts
+
+
+def _is_scalar(value: object) -> bool:
+    return isinstance(value, (str, int, float)) and not isinstance(value, bool)
+
+
+def _scalar_text(value: object) -> str:
+    return f"{value:.0f}" if isinstance(value, float) and value.is_integer() else str(value)
+
+
+def _key_bindings(path: Path, table: object) -> dict[str, str]:
+    if not isinstance(table, dict):
+        raise UsageError(f'{path}: {KEYS_TABLE}: must be a table: [{KEYS_TABLE}], then lines such as stop = "x"')
+    keys: dict[str, str] = {}
+    for binding, value in table.items():
+        where = f"{path}: [{KEYS_TABLE}] {binding}"
+        if not isinstance(value, str):
+            raise UsageError(f'{where}: must be a key in quotes, such as "x"')
+        try:
+            keys[binding] = values.key_list(value)
+        except ValueError as error:
+            raise UsageError(f"{where}: {error}") from error
+    return keys

@@ -1,0 +1,123 @@
+"""Parsers of paths, ports and addresses, and of number pairs (terminal size, election timeout)."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Callable
+from pathlib import Path
+
+from confman_tui.settings.values.input_text import describe_character, quote_input, tidy
+from confman_tui.settings.values.numbers import integer, split_list
+from confman_tui.settings.values.strings import text
+from confman_tui.settings.values.times import seconds
+
+_INVISIBLE = r"\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff"
+_STRAY = re.compile(rf"[\x00-\x1f\x7f-\x9f{_INVISIBLE}]")
+_STRAY_ENDS = re.compile(rf"\A[\s{_INVISIBLE}]+|[\s{_INVISIBLE}]+\Z")
+
+
+def folder(value: str) -> Path:
+    """Parse a folder's path, expanding ``~``. Stray blanks and quotes are dropped unless that exact path exists."""
+    try:
+        if value and os.path.lexists(exact := Path(value).expanduser()):
+            return exact
+        name = _STRAY_ENDS.sub("", value)
+        if quoted := re.fullmatch(r"""(["'])(.*)\1""", name):
+            name = quoted[2]
+        if not name or "\0" in name:
+            raise ValueError(f"{quote_input(value)} must be the path of a folder")
+        path = Path(name).expanduser()
+        if stray := _STRAY.search(path.name if os.path.lexists(path.parent) else name):
+            raise ValueError(
+                f"{quote_input(value)} must be the path of a folder without {describe_character(stray[0])}"
+            )
+        return path
+    except RuntimeError as error:
+        raise ValueError(f"{quote_input(value)} names a home folder that is not known") from error
+
+
+def file(value: str) -> Path:
+    """Parse a file's path as `folder` does, without checking that it is readable."""
+    try:
+        return folder(value)
+    except ValueError as error:
+        raise ValueError(str(error).replace("path of a folder", "path of a file")) from None
+
+
+def urls(value: str) -> str:
+    """Strip blanks and quotes from comma-separated addresses, which `confman_tui.clients.addresses` parses."""
+    return text(",".join(tidy(part) for part in tidy(value).split(",")))
+
+
+def with_scheme(addresses: str, *, tls: bool) -> str:
+    scheme = "https://" if tls else "http://"
+    parts = map(tidy, addresses.split(","))
+    return ",".join(scheme + part if re.fullmatch(r"[^/]+:[0-9]+/?", part) else part for part in parts)
+
+
+def server_name(value: str) -> str:
+    name = tidy(value)
+    if not re.fullmatch(r"(?ai)(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*|[0-9a-f]{0,4}(:[0-9a-f]{0,4}){2,7}", name):
+        raise ValueError(f"{quote_input(value)} must be a host name without scheme or port, such as server.dc1.consul")
+    return name
+
+
+def terminal_size(value: str) -> tuple[int, int]:
+    found = re.fullmatch(r"(?a)([0-9]{1,4}) ?[x×*] ?([0-9]{1,4})", tidy(value).lower())
+    if found is None or not (60 <= int(found[1]) <= 250 and 20 <= int(found[2]) <= 100):
+        raise ValueError(f"{quote_input(value)} must be columns and rows from 60x20 to 250x100, such as 120x40")
+    return int(found[1]), int(found[2])
+
+
+def ports(value: str) -> tuple[int, ...]:
+    """Parse one to nine different ports, or ``auto`` (an empty tuple: free ports are chosen)."""
+    if tidy(value).lower() == "auto":
+        return ()
+    port, example = integer(1, 65_535), "6100,6200,6300"
+    try:
+        numbers = tuple(port(part) for part in split_list(value, port, example))
+    except ValueError as error:
+        if " can mean " in str(error):
+            raise
+        numbers = ()
+    if not 0 < len(numbers) <= 9 or len(set(numbers)) != len(numbers):
+        allowed = f"auto, or one to nine different ports from 1 to 65535, such as {example}"
+        raise ValueError(f"{quote_input(value)} must be {allowed}")
+    return numbers
+
+
+def address(lowest_port: int) -> Callable[[str], tuple[str, int]]:
+    """Return a parser for ``HOST:PORT`` or ``[IPV6]:PORT``."""
+    zero = ", or 0 for a free one" if lowest_port == 0 else ""
+    allowed = f"HOST:PORT, such as 10.0.0.1:5557, with a port from 1 to 65535{zero}"
+
+    def parse(value: str) -> tuple[str, int]:
+        match = re.fullmatch(
+            r"([A-Za-z0-9][A-Za-z0-9._-]{0,252}|\*|\[[0-9A-Fa-f:.]{2,45}(?:%[A-Za-z0-9._-]{1,15})?\]):([0-9]{1,5})",
+            tidy(value),
+        )
+        if match is None or not lowest_port <= int(match[2]) <= 65535:
+            raise ValueError(f"{quote_input(value)} must be {allowed}")
+        return match[1].strip("[]"), int(match[2])
+
+    return parse
+
+
+def host_port(host: str, port: int) -> str:
+    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+
+
+def election_timeout(value: str) -> tuple[int, int]:
+    """Parse a range of milliseconds such as ``150-300``; a single time means up to twice that time."""
+    low, dash, high = tidy(value).partition("-")
+    least, most = 0.05, 60.0
+    time = seconds(least, most, "", bare="ms")
+    try:
+        found = round(time(low) * 1000), round(time(high) * 1000) if dash else 2 * round(time(low) * 1000)
+    except ValueError:
+        found = (0, 0)
+    if not 0 < found[0] < found[1]:
+        allowed = "a time in ms from 50 to 60000 or two, the lower one first, such as 500 or 150-300"
+        raise ValueError(f"{quote_input(value)} must be {allowed}")
+    return found

@@ -1,0 +1,108 @@
+"""Quitting: after a confirmation, on a signal, immediately, or when the session takes too long to end."""
+
+from __future__ import annotations
+
+from confman_tui.core.errors import EXIT_NO_CLUSTER
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.monitoring_text import watch_headline
+from confman_tui.results.printed_summary import drill_summary, runs_summary
+from confman_tui.session.commands import SessionCommands
+from confman_tui.session.events import Phase, ProgressMade
+from confman_tui.tui.base_app import BaseApp
+from confman_tui.tui.lag import LagMeter
+from confman_tui.tui.screens.confirm import ConfirmDialog
+from confman_tui.tui.screens.dialog import Dialog
+from confman_tui.tui.start_options import UiOptions
+from confman_tui.tui.text import clean
+
+
+class QuitActions(BaseApp):
+    """The app's actions for quitting. The TUI closes once the session has ended, or after a time limit."""
+
+    quit_without_waiting = False
+    skipped_cleanup = ""
+    """Describes the cleanup that `quit_now` left undone; empty if there is none."""
+    signal_exit_code: int | None = None
+    _seen_progress: ProgressMade | None = None
+    _progressed_at = float("-inf")
+
+    def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
+        super().__init__(session, options, lag=lag)
+        self.shutdown_problems: list[str] = []
+
+    def summary(self) -> str:
+        """Return the tables that a headless run would print, for the latest result of everything that ran."""
+        ended = self.state.ended.values()
+        results = [one for one in ended if isinstance(one, ScenarioResult)]
+        series = [one for one in ended if isinstance(one, RunSeries)]
+        drills = [one for one in ended if isinstance(one, DrillEnded)]
+        blocks = [drill_summary(one, self.state.drill_row.result, verbose=False) for one in drills]
+        if results or series:
+            blocks.insert(0, runs_summary(results, series, list(self.state.exit_reasons), verbose=False))
+        return "\n\n".join(blocks)
+
+    def exit_message(self) -> str:
+        """Return a line to print after the summary: what `watch` saw, and shutdown problems. May be empty."""
+        watched, said = self.state.watched, []
+        if watched is not None:
+            said = [watch_headline(watched, self.options.clock()), f"files in {self.options.output_dir}"]
+        return clean("; ".join([*said, *self.shutdown_problems]), 2000)
+
+    async def action_quit(self) -> None:
+        """Quit, after a confirmation if something is running. The second time, quit immediately."""
+        if self.closing_since is not None:
+            self.quit_now()
+        elif self.state.busy:
+            what = (
+                f"{self.state.running_scenario} is running"
+                if self.state.running_scenario
+                else f"{self.state.phase.value} goes on"
+            )
+            facts = (f"{what}. Quitting stops it, saves its results so far and cleans up the data.",)
+            dialog = ConfirmDialog("Quit?", facts, "", "quit", q_is_yes=True)
+            self.push_screen(dialog, lambda sure: self.begin_quit() if sure else None)
+        else:
+            self.begin_quit()
+
+    async def action_interrupt(self) -> None:
+        """Handle ^C: close the open dialog, confirm the quit dialog, or quit as ``q`` does."""
+        if self.closing_since is not None or self.screen is self.dashboard:
+            await self.action_quit()
+        elif isinstance(self.screen, Dialog):
+            self.screen.interrupt()
+        else:
+            self.pop_screen()
+
+    def begin_quit(self) -> None:
+        if self.closing_since is not None:
+            return
+        self.closing_since = self.options.clock()
+        self.session.quit()
+        while self.screen is not self.dashboard and len(self.screen_stack) > 1:
+            self.pop_screen()
+        self.draw()
+
+    def watch_leaving(self) -> None:
+        """Quit now if the time limit is over. Slow cleanup that makes progress extends it, except after a signal."""
+        if self.closing_since is None:
+            return
+        now = self.options.clock()
+        if self.state.progress is not self._seen_progress:
+            self._seen_progress = self.state.progress
+            if self.state.phase is Phase.CLEANING and self.signal_exit_code is None:
+                self._progressed_at = now
+        if now - max(self.closing_since, self._progressed_at) >= self.options.quit_limit_s:
+            self.quit_now()
+
+    def quit_now(self) -> None:
+        self.quit_without_waiting = True
+        self.skipped_cleanup = self.session.leftover_data_text()
+        self.close_app()
+
+    def close_app(self) -> None:
+        reasons = self.state.exit_reasons
+        if self.signal_exit_code is not None:
+            reasons.add(self.signal_exit_code, "interrupted", printed=True)
+        if not self.state.cluster_found:
+            reasons.add(EXIT_NO_CLUSTER, "no cluster was found", printed=True)
+        self.exit(self.state.exit_code)

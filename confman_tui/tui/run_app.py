@@ -1,0 +1,53 @@
+"""Runs the app, and afterwards prints the summary, errors and the reasons for the exit code."""
+
+from __future__ import annotations
+
+import sys
+import traceback
+
+from confman_tui.core.errors import EXIT_CRASH
+from confman_tui.core.streams import try_print
+from confman_tui.session.commands import SessionCommands
+from confman_tui.session.exit_reasons import ExitReasons
+from confman_tui.tui.app import ConfmanApp
+from confman_tui.tui.start_options import UiOptions
+from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.text import clean
+
+
+def _clean_keeping_indent(line: str) -> str:
+    return line[: len(line) - len(line.lstrip())] + clean(line, 400)
+
+
+def run(session: SessionCommands, options: UiOptions) -> int:
+    """Run the TUI and return its exit code. The session may not have ended yet: the caller joins it."""
+    app = ConfmanApp(session, options)
+    run_and_report(app)
+    return app.state.exit_code
+
+
+def run_and_report(app: ConfmanApp) -> None:
+    """Run ``app`` and then, with the terminal restored, print its summary or its crash."""
+    app.run()
+    if app.crash is not None:
+        app.session.quit()
+        words = clean(f"{type(app.crash).__name__}: {app.crash}", 400)
+        for line in traceback.format_exception(app.crash):
+            sys.stderr.write("".join(f"{_clean_keeping_indent(part)}\n" for part in line.splitlines()))
+        sys.stderr.write(f"confman-tui: internal error in the TUI: {words}\n")
+        app.state.exit_reasons.add(EXIT_CRASH, words, printed=True)
+        return
+    if not app.state.replayed and (summary := app.summary()):
+        try_print(summary)
+    if said := app.exit_message():
+        try_print(f"confman-tui: {said}")
+    if app.skipped_cleanup:
+        sys.stderr.write(f"confman-tui: left at once; {clean(app.skipped_cleanup, 1000)}\n")
+
+
+def report_exit_code(state: UiState, of_session: ExitReasons) -> int:
+    """Print each exit reason and return the exit code. The session's reasons count too: the TUI may miss some."""
+    state.exit_reasons.join(of_session)
+    for line in state.exit_reasons.lines():
+        sys.stderr.write(f"confman-tui: {clean(line, 2500)}\n")
+    return state.exit_code

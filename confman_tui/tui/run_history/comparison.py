@@ -1,0 +1,97 @@
+"""Two runs side by side: the verdict on each metric, their percentiles, histograms and elections on common scales."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import ClassVar
+
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.containers import Container
+from textual.widgets import Static
+
+from confman_tui.clients.node_names import short_names
+from confman_tui.cluster.elections import Election
+from confman_tui.results.comparison.model import ComparisonVerdict
+from confman_tui.results.comparison.table import comparison_table, intro_lines
+from confman_tui.results.graphs.of_comparison import comparison_graphs
+from confman_tui.results.store.loader import OpenedRun
+from confman_tui.results.store.run_store import StoredRun
+from confman_tui.results.tables.model import Table, Tone
+from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.election_card import bars, cause
+from confman_tui.tui.run_history.reading import ComparedRuns
+from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
+from confman_tui.tui.text import clean
+
+MAX_ELECTIONS_PER_SIDE = 6
+
+
+class ComparisonDialog(ResultDialog):
+    """Shows the comparison of two runs, which the caller has already loaded."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("o", "report", "Report", show=False)]
+
+    def __init__(
+        self, runs: ComparedRuns, renderer: ChartRenderer, report: Callable[[tuple[StoredRun, ...]], None]
+    ) -> None:
+        super().__init__(renderer)
+        self._runs = runs
+        self._report = report
+        self._graphs = comparison_graphs(runs.comparison, 40)
+
+    @property
+    def border_keys(self) -> str:
+        return "o report · ↑ ↓ scroll · c copy · esc close"
+
+    def compose(self) -> ComposeResult:
+        with Box(self._runs.comparison.name, self.border_keys, wide=True, id="comparison-text"):
+            yield Static(id="verdict", markup=False)
+            yield Container(id="graphs")
+            yield Static(id="rest", markup=False)
+
+    def action_report(self) -> None:
+        self._report(self._runs.chosen)
+
+    def show(self) -> None:
+        runs, compared = self._runs, self._runs.comparison
+        verdict, *rest = intro_lines(compared)
+        plain = 3 if compared.experiment else 2
+        sides, doubts = rest[:plain], rest[plain:]
+        doubts += [problem for run in (*runs.old, *runs.new) for problem in run.problems]
+        tone: Tone = (
+            "bad" if compared.is_worse else "good" if compared.with_verdict(ComparisonVerdict.BETTER) else "plain"
+        )
+        tone = "warn" if tone == "good" and compared.failures else tone
+        head = text_block(
+            (verdict, tone), *((text, "plain") for text in sides), *((f"▲ {text}", "warn") for text in doubts)
+        )
+        self.write("verdict", head, comparison_table(compared))
+        self.draw(self._graphs)
+        elections = {"old": _elections_of(runs.old), "new": _elections_of(runs.new)}
+        shown = [
+            (f"{word}: {cause(*one)}", one[0])
+            for word, found in elections.items()
+            for one in found[:MAX_ELECTIONS_PER_SIDE]
+        ]
+        more = [
+            f"{word}: {len(found) - MAX_ELECTIONS_PER_SIDE} more"
+            for word, found in elections.items()
+            if len(found) > MAX_ELECTIONS_PER_SIDE
+        ]
+        self.write("rest", partial(bars, shown), Table("", (), (), more))
+
+
+def _elections_of(runs: Sequence[OpenedRun]) -> list[tuple[Election, dict[str, str]]]:
+    """Return the runs' elections, each with the nodes' names; of a drill, only the conclusive rounds'."""
+    found = []
+    for run in runs:
+        names = {node: clean(name, 40) for node, name in short_names(run.stored.manifest.cluster.nodes).items()}
+        if run.drill is not None:
+            some = [one.election for one in run.drill.rounds if one.judged and one.election is not None]
+        else:
+            some = [one for one in run.result.elections if not one.stalled] if run.result is not None else []
+        found += [(election, names) for election in some]
+    return found

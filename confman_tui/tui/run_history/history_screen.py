@@ -1,0 +1,360 @@
+"""The run history screen: the table of saved runs, and the actions on them."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import ClassVar, TypeVar
+
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.containers import Vertical
+from textual.content import Content
+from textual.notifications import SeverityLevel
+from textual.widgets import DataTable, Input, Static
+
+from confman_tui.core.errors import UsageError
+from confman_tui.results.comparison.model import RunComparison
+from confman_tui.results.offline.saved_run import check_saved
+from confman_tui.results.store.run_store import RunStore, StoredRun
+from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.on_thread import on_thread
+from confman_tui.tui.run_history import keys, reading
+from confman_tui.tui.run_history.comparison import ComparisonDialog
+from confman_tui.tui.run_history.listing import COLUMNS, RunRow, SortOrder, details_line, filter_rows, with_steps_folded
+from confman_tui.tui.run_history.prompts import LabelDialog, delete_confirmation
+from confman_tui.tui.run_history.run_dialogs import SavedRunActions, dialog_for
+from confman_tui.tui.run_history.run_table import RunTable
+from confman_tui.tui.screens.dialog import Dialog
+from confman_tui.tui.screens.findings import CheckDialog
+from confman_tui.tui.screens.help import HelpDialog
+from confman_tui.tui.text import clean
+from confman_tui.tui.textual_hacks import ScreenUnderDialogs
+from confman_tui.tui.widgets.keybar import KeyBar
+
+Done = TypeVar("Done")
+
+
+@dataclass(frozen=True, slots=True)
+class HistoryCallbacks:
+    """What the run history screen needs from the app."""
+
+    toast: Callable[[str, SeverityLevel], None]
+    why_unreadable: Callable[[], str | None]
+    """Returns why saved runs can't be read now, or None if they can."""
+    replay: Callable[[StoredRun], None]
+
+
+class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
+    """The full-screen table of saved runs. Disk work runs on other threads, one task at a time."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        *keys.bindings(),
+        Binding("q,h", "leave", "Close", show=False),
+    ]
+
+    def __init__(self, store: RunStore, renderer: ChartRenderer, host: HistoryCallbacks) -> None:
+        super().__init__()
+        self._store = store
+        self._renderer = renderer
+        self._host = host
+        self._rows: tuple[RunRow, ...] = ()
+        self._marked: list[str] = []
+        self._expanded_series: set[str] = set()
+        self._order = SortOrder()
+        self._filter = ""
+        self._reported_problems: tuple[str, ...] = ()
+        self.table = RunTable(id="runs")
+        self._has_loaded = False
+
+    def compose(self) -> ComposeResult:
+        with Vertical(id="runs-box"):
+            yield self.table
+            yield Static("", id="runs-empty", markup=False)
+            yield Static("", id="runs-about", markup=False)
+            yield Input(placeholder="words of label, scenario, id, verdict …", id="runs-filter", compact=True)
+            yield KeyBar(id="runs-keys")
+
+    def on_mount(self) -> None:
+        self.query_one("#runs-filter").display = False
+        self.table.focus()
+        self._show()
+        self.reload()
+
+    # -- reading --------------------------------------------------------------------------------------------------
+
+    def reload(self) -> None:
+        self._run_guarded(self._reload(), "read")
+
+    async def _reload(self) -> None:
+        found_now = await on_thread(lambda: reading.list_runs(self._store), "saved runs")
+        self._rows, self._has_loaded = found_now.rows, True
+        known = {row.id for row in self._rows}
+        self._marked = [id_ for id_ in self._marked if id_ in known]
+        self._show(follow_far=True)
+        for problem in found_now.problems:
+            if problem not in self._reported_problems:
+                self._host.toast(problem, "warning")
+        self._reported_problems = found_now.problems
+
+    def _run_guarded(self, work: Awaitable[None], group: str) -> None:
+        """Run ``work`` in a Textual worker, and show any error as a toast."""
+
+        async def guarded() -> None:
+            try:
+                await work
+            except UsageError as error:
+                self._host.toast(str(error), "error")
+            except Exception as error:
+                # only this piece of work fails: the screen and any run continue
+                self._host.toast(f"That failed: {type(error).__name__}: {error}", "error")
+            finally:
+                self._show_keys()
+
+        self.run_worker(guarded(), group=f"runs {group}", exclusive=True, exit_on_error=False)
+
+    def _may_read(self) -> bool:
+        """Return whether the load allows reading saved runs now; if not, show why."""
+        reason = self._host.why_unreadable()
+        if reason is not None:
+            self._host.toast(reason, "warning")
+        return reason is None
+
+    # -- showing --------------------------------------------------------------------------------------------------
+
+    def _show(self, *, follow_far: bool = False, cursor: str | None = None) -> None:
+        shown = with_steps_folded(self._order.sorted(filter_rows(self._rows, self._filter)), self._expanded_series)
+        keep = cursor or (row.id if (row := self.table.at_cursor) is not None else None)
+        self.table.show(shown, tuple(self._marked), self._order, keep, follow_far=follow_far)
+        empty = self.query_one("#runs-empty", Static)
+        empty.display = not shown
+        self.table.display = bool(shown)
+        if shown and self.focused is None:  # a table that was hidden has lost the focus
+            self.table.focus()
+        empty.update(Content(self._why_empty()))
+        self._update_border()
+        self._update_details()
+        self._show_keys()
+
+    def _why_empty(self) -> str:
+        if not self._has_loaded:
+            return "reading the runs …"
+        if self._rows:
+            return f"no run with {clean(self._filter, 60)!r}; esc shows all {len(self._rows):,}"
+        return f"no saved runs in {clean(str(self._store.output_dir), 200)} yet"
+
+    def _update_border(self) -> None:
+        box, whole, seen = self.query_one("#runs-box"), len(self._rows), len(filter_rows(self._rows, self._filter))
+        if whole == seen:
+            whole = seen = sum(row.series is None for row in self.table.shown)
+        count = f"{whole:,}" if whole == seen else f"{seen:,} of {whole:,}"
+        marked = f" · {len(self._marked)} marked" if self._marked else ""
+        box.border_title = Content(f"runs · {count}{marked}")
+        box.border_subtitle = Content(self._order.description)
+
+    def _update_details(self) -> None:
+        row = self.table.at_cursor
+        self.query_one("#runs-about", Static).update(Content("" if row is None else details_line(row)))
+
+    def _show_keys(self) -> None:
+        if self.is_attached:
+            self.query_one("#runs-keys", KeyBar).show(
+                keys.hints(bool(self._filter), any(row.steps for row in self.table.shown))
+            )
+
+    def on_data_table_row_highlighted(self, event: DataTable.RowHighlighted) -> None:
+        self._update_details()
+
+    def on_data_table_row_selected(self, event: DataTable.RowSelected) -> None:
+        event.stop()
+        self.action_open()
+
+    def on_run_table_sort_asked(self, message: RunTable.SortAsked) -> None:
+        self._sort(self._order.by(message.title))
+
+    async def on_key_bar_pressed(self, message: KeyBar.Pressed) -> None:
+        message.stop()
+        await self.run_action(message.action)
+
+    # -- keys -----------------------------------------------------------------------------------------------------
+
+    def _chosen(self) -> list[RunRow]:
+        """Return the marked runs in the table's order or, if none is marked, the run under the cursor."""
+        marked = [row for row in self._rows if row.id in self._marked]
+        cursor = self.table.at_cursor
+        return marked or ([cursor] if cursor is not None else [])
+
+    def _stored(self, row: RunRow) -> StoredRun | None:
+        """Return the row's saved run or, if it is unreadable, show a toast and return None."""
+        if row.manifest is None:
+            self._host.toast(row.damage or f"{row.id} can't be read", "error")
+            return None
+        return StoredRun(row.manifest, self._store.folder / row.id)
+
+    def action_open(self) -> None:
+        row = self.table.at_cursor
+        stored = self._stored(row) if row is not None else None
+        if stored is None or not self._may_read():
+            return
+
+        async def work() -> None:
+            run = await on_thread(lambda: reading.load_run(stored), "saved run")
+            doing = SavedRunActions(self._write_report, self._host.replay)
+            self.app.push_screen(dialog_for(run, self._renderer, doing))
+
+        self._run_guarded(work(), "open")
+
+    def action_steps(self, show: bool | None = None) -> None:
+        """Show or hide the steps of the series under the cursor; None toggles."""
+        row = self.table.at_cursor
+        if row is None or not (row.steps or row.series):
+            return
+        series = row.series.id if row.series else row.id
+        is_open = series not in self._expanded_series if show is None else show
+        self._expanded_series = self._expanded_series | {series} if is_open else self._expanded_series - {series}
+        self._show(follow_far=True, cursor=row.id if is_open else series)
+
+    def action_check(self) -> None:
+        row = self.table.at_cursor
+        stored = self._stored(row) if row is not None else None
+        if stored is None or not self._may_read():
+            return
+
+        async def work() -> None:
+            checked = await on_thread(lambda: check_saved(self._store, stored), "check run")
+            self.app.push_screen(CheckDialog(checked, self._renderer))
+
+        self._run_guarded(work(), "open")
+
+    def action_mark(self) -> None:
+        row = self.table.at_cursor
+        if row is None or self._stored(row) is None:
+            return
+        if row.id in self._marked:
+            self._marked.remove(row.id)
+        else:
+            self._marked.append(row.id)
+        self.table.mark(tuple(self._marked))
+        self.table.action_cursor_down()
+        self._update_border()
+
+    def action_compare(self) -> None:
+        chosen = [row for row in self._rows if row.id in self._marked]
+        cursor = self.table.at_cursor
+        if len(chosen) == 1 and cursor is not None and cursor.id != chosen[0].id:
+            chosen.append(cursor)
+        if len(chosen) != 2:
+            many = f"{len(chosen)} runs are marked" if len(chosen) > 2 else "space marks a run"
+            self._host.toast(f"Two runs are compared: {many}.", "warning")
+            return
+        pair = [self._stored(row) for row in sorted(chosen, key=lambda row: row.started)]
+        before, after = pair
+        if before is None or after is None or not self._may_read():
+            return
+
+        async def work() -> None:
+            compared = await on_thread(lambda: reading.load_comparison(self._store, before, after), "compare runs")
+            report = partial(self._write_report, comparison=compared.comparison)
+            self.app.push_screen(ComparisonDialog(compared, self._renderer, report))
+
+        self._run_guarded(work(), "compare")
+
+    def action_label(self) -> None:
+        row = self.table.at_cursor
+        stored = self._stored(row) if row is not None else None
+        if stored is None:
+            return
+        if stored.manifest.newer:  # fields that this version does not know would be lost
+            self._host.toast("A newer version of this program wrote the run: only that can label it.", "warning")
+            return
+
+        def on_chosen(text: str | None) -> None:
+            if text is not None and text != stored.manifest.label:
+                self._run_guarded(self._change_and_reload(lambda: self._store.label(stored.id, text)), "change")
+
+        self.app.push_screen(LabelDialog(stored.id, stored.manifest.label), on_chosen)
+
+    def action_delete(self) -> None:
+        chosen = self._chosen()
+        if not chosen or any(self._stored(row) is None for row in chosen):
+            return
+        ids = [row.id for row in chosen]
+
+        def on_chosen(sure: bool | None) -> None:
+            if sure:
+                self._run_guarded(self._change_and_reload(lambda: self._store.remove(ids)), "change")
+
+        self.app.push_screen(delete_confirmation(chosen, self._rows), on_chosen)
+
+    async def _change_and_reload(self, change: Callable[[], object]) -> None:
+        try:
+            await on_thread(change, "saved runs")
+        finally:
+            await self._reload()
+
+    def action_report(self) -> None:
+        stored = [self._stored(row) for row in reversed(self._chosen())]
+        runs = tuple(run for run in stored if run is not None)
+        if runs and len(runs) == len(stored):
+            self._write_report(runs)
+
+    def _write_report(self, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> None:
+        if not self._may_read():
+            return
+
+        async def work() -> None:
+            path = await on_thread(lambda: reading.save_report(self._store, runs, comparison), "report")
+            self._host.toast(f"Report written: {path}", "information")
+
+        self._run_guarded(work(), "report")
+
+    def action_replay(self) -> None:
+        row = self.table.at_cursor
+        stored = self._stored(row) if row is not None else None
+        if stored is not None:
+            self._host.replay(stored)
+
+    def action_help(self) -> None:
+        self.app.push_screen(HelpDialog(lambda action: keys.RUNS.shown_key(action, {}), keys.RUNS))
+
+    def action_filter(self) -> None:
+        field = self.query_one("#runs-filter", Input)
+        field.display = True
+        field.focus()
+
+    def on_input_changed(self, event: Input.Changed) -> None:
+        self._filter = event.value
+        self._show()
+
+    def on_input_submitted(self) -> None:
+        self._end_filter()
+
+    def _end_filter(self) -> None:
+        self.query_one("#runs-filter").display = bool(self._filter)
+        self.table.focus()
+
+    def action_sort(self) -> None:
+        titles = [column.title for column in COLUMNS]
+        following = titles[(titles.index(self._order.title) + 1) % len(titles)]
+        self._sort(self._order.by(following))
+
+    def action_reverse(self) -> None:
+        self._sort(SortOrder(self._order.title, not self._order.reverse))
+
+    def _sort(self, order: SortOrder) -> None:
+        self._order = order
+        self._show()
+
+    def action_close(self) -> None:
+        """Clear the filter or, if there is none, close the screen."""
+        field = self.query_one("#runs-filter", Input)
+        if self._filter or field.has_focus:
+            field.value = self._filter = ""
+            self._end_filter()
+            self._show()
+        else:
+            self.dismiss(None)
+
+    def action_leave(self) -> None:
+        self.dismiss(None)

@@ -1,0 +1,57 @@
+"""The dialogs that label a saved run and confirm deleting runs."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from textual.app import ComposeResult
+from textual.widgets import Input, Static
+
+from confman_tui.tui.run_history.listing import RunRow
+from confman_tui.tui.screens.confirm import ConfirmDialog
+from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.forms import AskDialog
+from confman_tui.tui.text import clean
+
+MAX_LABEL_LENGTH = 80
+_MAX_LISTED_RUNS = 6
+
+
+class LabelDialog(AskDialog[str]):
+    """Asks for a run's label; an empty result removes the label."""
+
+    YES = "label it"
+
+    def __init__(self, run: str, present: str) -> None:
+        super().__init__()
+        self._run = run
+        self._present = present
+
+    def compose(self) -> ComposeResult:
+        with Box("label", "enter · esc"):
+            yield Static(clean(self._run, 200), markup=False)
+            yield Static("Runs of one label are compared together. Without a text the run has none.", markup=False)
+            yield from self.field("label", clean(self._present, MAX_LABEL_LENGTH), "")
+            yield from self.buttons()
+
+    def on_mount(self) -> None:
+        self.query_one(Input).max_length = MAX_LABEL_LENGTH
+        self.query_one(Input).focus()
+
+    def read_form(self) -> str:
+        return clean(self.query_one(Input).value, MAX_LABEL_LENGTH)
+
+
+def delete_confirmation(chosen: Sequence[RunRow], rows: Sequence[RunRow]) -> ConfirmDialog:
+    """Return the dialog that confirms deleting the chosen runs. ``rows`` are all runs, to count their steps."""
+    ids = [row.id for row in chosen]
+    named = [
+        *ids[:_MAX_LISTED_RUNS],
+        *([f"and {len(ids) - _MAX_LISTED_RUNS} more"] if len(ids) > _MAX_LISTED_RUNS else []),
+    ]
+    steps = sum(row.manifest is not None and row.manifest.parent in ids and row.id not in ids for row in rows)
+    if steps:
+        named.append(f"with {'its' if len(ids) == 1 else 'their'} {steps} {'step' if steps == 1 else 'steps'}")
+    one = len(ids) == 1
+    title = "delete this run?" if one else f"delete these {len(ids)} runs?"
+    return ConfirmDialog(title, tuple(named), f"{'Its' if one else 'Their'} files will be deleted.", "delete")

@@ -1,0 +1,92 @@
+"""Loads, compares and reports saved runs. These functions read files, so call them through `on_thread`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from confman_tui.results.comparison.compare import compare_runs
+from confman_tui.results.comparison.model import RunComparison
+from confman_tui.results.latencies import Latencies
+from confman_tui.results.store.loader import OpenedRun, open_run
+from confman_tui.results.store.run_store import RunStore, StoredRun, is_in_progress
+from confman_tui.tui.run_history.listing import RunRow
+
+
+@dataclass(frozen=True, slots=True)
+class SavedRunList:
+    """The table rows of all saved runs."""
+
+    rows: tuple[RunRow, ...]
+    problems: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class ComparedRuns:
+    """The comparison of two sides, with the data of its graphs."""
+
+    comparison: RunComparison
+    old: tuple[OpenedRun, ...]
+    new: tuple[OpenedRun, ...]
+    chosen: tuple[StoredRun, StoredRun]
+    """The two runs that the user marked, the older first."""
+
+
+def list_runs(store: RunStore) -> SavedRunList:
+    """Return all saved runs. Raises `ResultsError` if their folder can't be read."""
+    if not store.output_dir.exists():
+        return SavedRunList(())  # no run was saved yet
+    manifests = store.runs()
+    rows = [RunRow(one.id, one, in_progress=not one.complete and is_in_progress(one)) for one in manifests]
+    rows += [RunRow(id, None, problem) for id, problem in store.damaged.items()]
+    return SavedRunList(
+        tuple(rows), tuple(problem for problem in store.problems if problem not in store.damaged.values())
+    )
+
+
+def load_run(stored: StoredRun) -> OpenedRun:
+    """Load a run's results. Unreadable files are listed as problems, and the rest is returned."""
+    run = open_run(stored)
+    outcome = run.result.outcome if run.result else None
+    # decoded here, which also caches it for the graph
+    if outcome and outcome.max_us and outcome.histogram and not Latencies.read(outcome.histogram, "bar").buckets:
+        run.problems += ("the histogram of its latencies is damaged, and left out",)
+    return run
+
+
+def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
+    """Compare two runs, comparable or not. Runs with the same label or of the same ``--repeat`` count as repeats.
+    Raises `UsageError` for a drill against a scenario, the same run twice or a run without results, and `ResultsError`
+    for damaged files."""
+    before, after = _repeats(store, old, new), _repeats(store, new, old)
+    comparison = compare_runs(before, after, anyway=True)
+    earlier, later = (tuple(load_run(run) for run in side) for side in (before, after))
+    return ComparedRuns(comparison, earlier, later, (old, new))
+
+
+def _repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:
+    """Return the run and its repeats, without runs of the other side."""
+    mine, theirs = run.manifest, other.manifest
+    if mine.label and mine.label != theirs.label:
+        alike = (mine.kind, mine.scenario, mine.tier)
+        same = [
+            one
+            for one in reversed(store.labelled(mine.label))
+            if (one.manifest.kind, one.manifest.scenario, one.manifest.tier) == alike and one.manifest.complete
+        ]
+    elif mine.group and mine.group != theirs.group:
+        same = list(store.repeats(run))
+    else:
+        same = []
+    return tuple(same) if any(one.id == run.id for one in same) else (run,)
+
+
+def save_report(store: RunStore, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> Path:
+    """Write a report of the runs, or of their comparison, and return its path. May raise `ResultsError`."""
+    # imported here, so that only reports wait for it
+    from confman_tui.results.reports.writing import HTML, comparison_page, save, write_report
+
+    if comparison is not None:
+        return save(comparison_page([comparison]), store, runs, HTML, None)
+    return write_report(store, runs, HTML)

@@ -1,0 +1,246 @@
+"""The dialogs of one saved scenario, watch, drill or series, built from the live dialogs' widgets."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from datetime import datetime
+from functools import partial
+from threading import Event as Stop
+from typing import ClassVar
+
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.containers import Container
+from textual.content import Content
+from textual.events import Resize
+from textual.widgets import Static
+
+from confman_tui.clients.node_names import short_names
+from confman_tui.results.monitoring_text import watch_headline
+from confman_tui.results.store import listing
+from confman_tui.results.store.loader import OpenedRun
+from confman_tui.results.store.manifest import Manifest
+from confman_tui.results.store.run_store import StoredRun
+from confman_tui.results.tables.health_tables import members_table, seen_findings_table
+from confman_tui.results.tables.model import NO_TABLE
+from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.settings.scenarios import CATALOGUE
+from confman_tui.tui.charts.axis import TimeWindow
+from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.election_card import card
+from confman_tui.tui.node_names import display_names
+from confman_tui.tui.on_thread import on_thread
+from confman_tui.tui.run_history.graph_data import GraphData, load_graph_data
+from confman_tui.tui.screens.details import DetailsDialog
+from confman_tui.tui.screens.dialog import Box, Dialog
+from confman_tui.tui.screens.result_dialog import Block, text_block
+from confman_tui.tui.screens.rounds import RoundsDialog
+from confman_tui.tui.screens.series_curves import SeriesDialog
+from confman_tui.tui.state.rows import DRILL, Row
+from confman_tui.tui.state.ui_state import UiState, initial_state
+from confman_tui.tui.text import clean
+from confman_tui.tui.widgets.graphs.graph import LatencyGraph, ThroughputGraph
+from confman_tui.tui.widgets.graphs.streams import LeaseGraph, WatchGraph
+from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
+
+MAX_ELECTION_CARDS = 20
+"""A watch's dialog shows only the latest elections; its report has all."""
+
+
+@dataclass(frozen=True, slots=True)
+class SavedRunActions:
+    """The callbacks that write a report of saved runs and replay a run."""
+
+    report: Callable[[tuple[StoredRun, ...]], None]
+    replay: Callable[[StoredRun], None]
+
+
+class OpenedDialog(Dialog[None]):
+    """Adds the report and replay keys to a saved run's dialog. List it last: Textual styles by the first base."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("o", "report", "Report", show=False),
+        Binding("p", "replay", "Replay", show=False),
+    ]
+    saved_run: OpenedRun
+    run_actions: SavedRunActions
+
+    @property
+    def border_keys(self) -> str:
+        return "p replay · o report · ↑ ↓ · c copy · esc close"
+
+    def action_report(self) -> None:
+        self.run_actions.report((self.saved_run.stored,))
+
+    def action_replay(self) -> None:
+        self.run_actions.replay(self.saved_run.stored)
+
+
+class OpenedScenario(DetailsDialog, OpenedDialog):
+    """The dialog of a saved scenario: its timeline, graphs and metrics."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("plus,equals_sign", "zoom(True)", "Zoom in", show=False),
+        Binding("minus", "zoom(False)", "Zoom out", show=False),
+    ]
+
+    def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
+        manifest = run.stored.manifest
+        names = {node: clean(name, 40) for node, name in short_names(manifest.cluster.nodes).items()}
+        super().__init__(row_of(run), names, renderer)
+        self.saved_run, self.run_actions = run, actions
+        self._window = TimeWindow()
+        self.course: GraphData | None = None
+        self._stop = Stop()
+        self._timeline = ClusterTimeline(self._window, writes=manifest.kind != "watch", id="kept-timeline")
+        self._graphs = (
+            ThroughputGraph(renderer, empty_text="reading …", id="kept-throughput"),
+            LatencyGraph(renderer, empty_text="reading …", id="kept-latency"),
+        )
+        self._stream_graphs = (WatchGraph(renderer), LeaseGraph(renderer))
+        for graph in self._stream_graphs:
+            graph.display = False
+
+    def compose_above_metrics(self) -> ComposeResult:
+        yield Static(id="kept-head", markup=False)
+        yield self._timeline
+        yield Container(*self._graphs, id="kept-graphs")
+        yield from self._stream_graphs
+
+    def on_mount(self) -> None:
+        # (Textual also calls the handlers of the base classes)
+        self.query_one(Box).border_title = Content(title_of(self.saved_run.stored.manifest))
+        self._show_problems()
+        self.run_worker(self._load_graphs(), group="course", exclusive=True, exit_on_error=False)
+
+    def on_resize(self, event: Resize) -> None:
+        self.call_after_refresh(self._draw)
+
+    def on_unmount(self) -> None:
+        self._stop.set()
+
+    def on_cluster_timeline_view_changed(self) -> None:
+        self._draw()
+
+    def action_zoom(self, closer: bool) -> None:
+        if self._window.zoom_in() if closer else self._window.zoom_out():
+            self._draw()
+
+    def content_version(self) -> object:
+        return self.course is None
+
+    def columns(self) -> tuple[list[Block], list[Block]]:
+        stored = self.saved_run.stored
+        if self.saved_run.result is None:
+            return [text_block((f"No results: {listing.state_of(stored.manifest)}", "warn"))], [
+                listing.run_details_table(stored)
+            ]
+        left, right = super().columns()
+        return left, [*right, listing.run_details_table(stored)]
+
+    async def _load_graphs(self) -> None:
+        found = await on_thread(
+            lambda: load_graph_data(self.saved_run.stored, self.saved_run.result, self._stop), "saved run"
+        )
+        self.course = found
+        if (health := found.history.assessments.latest) is not None:
+            self._names = display_names(found.history.nodes, health)
+        if found.span is not None:
+            self._window.fit(self.saved_run.stored.manifest.scenario, *found.span)
+        self._show_problems()
+        self._draw()
+
+    def _show_problems(self) -> None:
+        problems = list(self.saved_run.problems)
+        if self.course is not None and self.course.problem:
+            problems.append(self.course.problem)
+        head = self.query_one("#kept-head", Static)
+        head.display = bool(problems)
+        head.update(Content("\n").join(Content.assemble((f"▲ {clean(one, 400)}", self.look.warn)) for one in problems))
+
+    def _draw(self) -> None:
+        found = self.course
+        shown = found is not None and found.span is not None
+        for pane in (self._timeline, self.query_one("#kept-graphs")):
+            pane.display = found is None or shown
+        if found is None or found.span is None:
+            return
+        axis = self._window.axis(found.span[1])
+        self._timeline.show(axis, found.history)
+        for stream_graph, is_there in zip(self._stream_graphs, found.history.streaming, strict=True):
+            stream_graph.display = is_there
+        for graph in (*self._graphs, *self._stream_graphs):
+            graph.show(graph.builder_for(axis, found.history, dict(self._names)))
+
+
+class OpenedWatch(OpenedScenario):
+    """The dialog of a saved `watch` session: its timeline, its elections, and the members' health."""
+
+    def on_mount(self) -> None:
+        for graph in self._graphs:
+            graph.display = False
+
+    def show(self) -> None:
+        stored = self.saved_run.stored
+        account = self.course.history.account if self.course is not None else RunTimeline()
+        words, manifest = listing.state_of(stored.manifest), stored.manifest
+        if (view := account.watched.view) is not None:
+            words += f" · {watch_headline(account.watched, manifest.ended or view.at)}"
+        record = account.watched.health
+        members = members_table(record.latest, "Members at the end") if record.latest is not None else NO_TABLE
+        self.write("verdict", text_block((words, "plain")), members, seen_findings_table(record))
+        self.write("figures", *(partial(card, one, self._names) for one in account.elections[-MAX_ELECTION_CARDS:]))
+        self.write("rest", listing.run_details_table(stored))
+
+
+class OpenedDrill(RoundsDialog, OpenedDialog):
+    """The dialog of a saved drill."""
+
+    def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
+        assert run.drill is not None
+        state = initial_state_of(run)
+        state.drill_rounds, state.drill_ended = run.drill.rounds, run.drill
+        super().__init__(state, renderer)
+        self.saved_run, self.run_actions = run, actions
+
+
+class OpenedSeries(SeriesDialog, OpenedDialog):
+    """The dialog of a saved series or sweep."""
+
+    def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
+        assert run.series is not None
+        state = initial_state_of(run)
+        state.series = run.series
+        super().__init__(state, renderer)
+        self.saved_run, self.run_actions = run, actions
+
+
+def dialog_for(run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> OpenedDialog:
+    if run.drill is not None:
+        return OpenedDrill(run, renderer, actions)
+    if run.series is not None:
+        return OpenedSeries(run, renderer, actions)
+    return (OpenedWatch if run.stored.manifest.kind == "watch" else OpenedScenario)(run, renderer, actions)
+
+
+def title_of(run: Manifest) -> str:
+    when = f"{datetime.fromtimestamp(run.started):%Y-%m-%d %H:%M:%S}"
+    label = f" · {run.label}" if run.label else ""
+    return clean(f"{run.scenario or run.kind} · {when}{label}", 100)
+
+
+def initial_state_of(run: OpenedRun) -> UiState:
+    state = initial_state(CATALOGUE)
+    state.names = {node: clean(name, 40) for node, name in short_names(run.stored.manifest.cluster.nodes).items()}
+    return state
+
+
+def row_of(run: OpenedRun) -> Row:
+    manifest = run.stored.manifest
+    known = next((one for one in CATALOGUE if one.name == manifest.of_scenario), DRILL)
+    row = Row(replace(known, name=clean(manifest.scenario or manifest.kind, 60)))
+    if run.result is not None:
+        row.end(run.result)
+        row.rate = run.result.rate
+    return row

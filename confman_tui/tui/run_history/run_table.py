@@ -1,0 +1,200 @@
+"""The widget that lists saved runs."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import ClassVar
+
+from rich.cells import cell_len
+from rich.text import Text
+from textual.binding import Binding, BindingType
+from textual.events import Resize
+from textual.message import Message
+from textual.widgets import DataTable
+
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.run_history.listing import MARK_WIDTH, RunColumn, RunMarker, RunRow, SortOrder, columns_for
+
+CHUNK = 60
+"""Rows added at a time: Textual measures every cell of a new row, which takes a second for two thousand rows."""
+_AHEAD = 20
+"""How many rows are added in advance below the cursor or the visible area."""
+_CHUNK_PAUSE_S = 0.002
+"""The pause between two chunks, so that Textual can measure one before the next."""
+MARK = "●"
+_ARROWS = {True: "▼", False: "▲"}
+
+
+class RunTable(DataTable[Text]):
+    """A row per run. Only rows near the visible part are added; others follow when the cursor approaches."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("home", "scroll_top", "First", show=False),
+        Binding("end", "last", "Last", show=False),
+        Binding("right", "screen.steps(True)", "Show steps", show=False),
+        Binding("left", "screen.steps(False)", "Hide steps", show=False),
+    ]
+
+    @dataclass
+    class SortAsked(Message):
+        """The user clicked on a column's title."""
+
+        title: str
+
+    def __init__(self, *, id: str | None = None) -> None:
+        super().__init__(id=id, cursor_type="row", cell_padding=0, zebra_stripes=False)
+        self._all_rows: Sequence[RunRow] = ()
+        self._marked: Sequence[str] = ()
+        self._order = SortOrder()
+        self._columns: list[tuple[RunColumn, int]] = []
+        self._clearing = False
+        """Set while the table is rebuilt: Textual scrolls and moves the cursor then."""
+
+    @property
+    def at_cursor(self) -> RunRow | None:
+        return (
+            self._all_rows[self.cursor_row] if 0 <= self.cursor_row < min(self.row_count, len(self._all_rows)) else None
+        )
+
+    @property
+    def shown(self) -> Sequence[RunRow]:
+        return self._all_rows
+
+    def show(
+        self,
+        rows: Sequence[RunRow],
+        marked: Sequence[str],
+        order: SortOrder,
+        keep: str | None,
+        *,
+        follow_far: bool = False,
+    ) -> None:
+        """Show these rows, with the cursor on the run ``keep`` if in the first chunk or ``follow_far`` is set."""
+        self._all_rows, self._marked, self._order = rows, marked, order
+        self._lay_out(keep, follow_far=follow_far)
+
+    def mark(self, marked: Sequence[str]) -> None:
+        before, self._marked = set(self._marked), marked
+        look = self._theme_styles
+        for id_ in before ^ set(marked):
+            index = next((at for at, row in enumerate(self._all_rows[: self.row_count]) if row.id == id_), None)
+            if index is not None:
+                self.update_cell(id_, "mark", self._mark(self._all_rows[index], look))
+
+    def on_mount(self) -> None:
+        self.app.theme_changed_signal.subscribe(self, lambda _: self._lay_out(self._cursor_run_id()))
+
+    def on_resize(self, event: Resize) -> None:
+        if columns_for(self._row_width, self._all_rows) != self._columns:
+            self._lay_out(self._cursor_run_id())
+
+    def on_data_table_header_selected(self, event: DataTable.HeaderSelected) -> None:
+        event.stop()
+        if event.column_key.value not in (None, "mark"):
+            self.post_message(self.SortAsked(event.column_key.value))
+
+    def on_data_table_row_highlighted(self, event: DataTable.RowHighlighted) -> None:
+        self._add_near(event.cursor_row)
+
+    def watch_scroll_y(self, old_value: float, new_value: float) -> None:
+        super().watch_scroll_y(old_value, new_value)
+        self._add_near(int(new_value) + self.size.height)
+
+    async def action_last(self) -> None:
+        """Go to the last row, adding missing rows in chunks so that the TUI stays responsive."""
+        await self._go_to(len(self._all_rows) - 1)
+
+    async def _go_to(self, place: int) -> None:
+        """Add the rows up to index ``place`` and move there, unless the table's rows are replaced meanwhile."""
+        rows = self._all_rows
+        while self._all_rows is rows and self.row_count <= place < len(rows):
+            self._add_chunk()
+            await asyncio.sleep(_CHUNK_PAUSE_S)
+        if self._all_rows is rows:
+            self.move_cursor(row=place)
+
+    @property
+    def _row_width(self) -> int:
+        return max(self.size.width - self.styles.scrollbar_size_vertical, 1)
+
+    @property
+    def _theme_styles(self) -> ThemeStyles:
+        return ThemeStyles(self.app.current_theme.dark)
+
+    def _cursor_run_id(self) -> str | None:
+        row = self.at_cursor
+        return row.id if row is not None else None
+
+    def _lay_out(self, keep: str | None, *, follow_far: bool = True) -> None:
+        if not self.is_attached or not self.size.width:
+            return
+        self._columns = columns_for(self._row_width, self._all_rows)
+        self._clearing = True
+        self.clear(columns=True)
+        self._clearing = False
+        self.add_column(Text(""), width=MARK_WIDTH, key="mark")
+        for column, width in self._columns:
+            self.add_column(self._title(column, width), width=width + 1, key=column.title)
+        self._add_chunk()
+        place = next((at for at, row in enumerate(self._all_rows) if row.id == keep), 0)
+        if place < self.row_count:
+            self.move_cursor(row=place)
+        elif follow_far:
+            self.run_worker(self._go_to(place), group="place", exclusive=True, exit_on_error=False)
+
+    def _title(self, column: RunColumn, width: int) -> Text:
+        words = column.title
+        if column.title == self._order.title:
+            arrow = _ARROWS[self._order.reverse]
+            words = f"{words}{arrow}" if cell_len(words) < width else f"{words[: width - 1]}{arrow}"
+        return Text(words.ljust(width) if column.left else words.rjust(width))
+
+    def _add_near(self, row: int) -> None:
+        if not self._clearing and self.row_count < len(self._all_rows) and row + _AHEAD >= self.row_count:
+            self._add_chunk()
+
+    def _add_chunk(self) -> None:
+        look = self._theme_styles
+        for row in self._all_rows[self.row_count : self.row_count + CHUNK]:
+            self.add_row(self._mark(row, look), *self._cells(row, look), key=row.id)
+
+    def _mark(self, row: RunRow, look: ThemeStyles) -> Text:
+        marked = row.id in self._marked
+        mark = (MARK if marked else " ", f"bold {look.accent}")
+        return Text.assemble(mark, (row.marker.value, marker_style(row.marker, look)), end="")
+
+    def _cells(self, row: RunRow, look: ThemeStyles) -> list[Text]:
+        plain = look.text if row.manifest is not None and row.marker is not RunMarker.PART else look.dim
+        cells = []
+        for column, width in self._columns:
+            text = column.text(row, width)
+            pad = " " * max(width - cell_len(text), 0)
+            style = _highlight_style(column.title, row, look) or plain
+            cells.append(Text(text + pad if column.left else pad + text, style, end=""))
+        return cells
+
+
+def marker_style(mood: RunMarker, look: ThemeStyles) -> str:
+    colours = {
+        RunMarker.GOOD: look.good,
+        RunMarker.BROKEN: f"bold {look.alarm}",
+        RunMarker.DOUBTFUL: f"bold {look.warn}",
+        RunMarker.STOPPED: look.warn,
+        RunMarker.OVER_LIMIT: look.dim,
+        RunMarker.PART: look.dim,
+        RunMarker.DAMAGED: f"bold {look.alarm}",
+        RunMarker.NEWER: f"bold {look.warn}",
+    }
+    return colours[mood]
+
+
+def _highlight_style(title: str, row: RunRow, look: ThemeStyles) -> str:
+    """Return the style of a cell that should stand out, or an empty string."""
+    if title == "verdict" and row.marker is not RunMarker.GOOD:
+        return marker_style(row.marker, look)
+    figures = row.manifest.figures if row.manifest is not None else None
+    if figures is not None and ((title == "failed" and figures.failed) or (title == "lost" and figures.lost)):
+        return f"bold {look.alarm}"
+    return look.accent if title == "label" else ""

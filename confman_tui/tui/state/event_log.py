@@ -1,0 +1,191 @@
+"""The TUI's event log: a bounded list of lines by time, worded by `confman_tui.session.event_text`."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections import deque
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+
+from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.states import FactKind
+from confman_tui.results.timeline import run_timeline
+from confman_tui.session import event_text
+from confman_tui.session.event_text import EventLine
+from confman_tui.session.event_text import Topic as Topic
+from confman_tui.session.events import (
+    DeferredRunDropped,
+    ElectionMeasured,
+    Event,
+    FactObserved,
+    FaultCaused,
+    LeftoversFound,
+    Level,
+    RunDeferred,
+    WindowClosed,
+)
+from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.tui import numbers
+from confman_tui.tui.election_card import seconds_of
+from confman_tui.tui.election_card import text as election_text
+from confman_tui.tui.node_names import name_of
+from confman_tui.tui.text import clean
+
+MAX_LINES = 2_000
+"""Older lines are only in the run's files."""
+
+
+@dataclass(frozen=True, slots=True)
+class LogLine(EventLine):
+    """One line of the log, safe to show."""
+
+    election: Election | None = None
+    ongoing: bool = False
+    step_of: str | None = None
+    """For a step that an election's card shows too: the lost node's base URL, or empty for any node. Else None."""
+    fact: FactObserved | None = None
+    """The source event of a line about a node, to reword the line once the member's name is known."""
+
+    @property
+    def shown_at(self) -> int:
+        """The time in hundredths of a second, as it is shown: events of the same moment keep their order."""
+        return round(self.at * 1000) // 10
+
+    @property
+    def plain(self) -> str:
+        """The whole line as plain text, for the clipboard."""
+        return f"{numbers.time_of_day(self.at)} {self.glyph} {self.text}"
+
+
+class EventLog:
+    """A bounded list of lines, oldest first. Late lines are inserted at their time; ties keep their order."""
+
+    def __init__(self) -> None:
+        self.lines: deque[LogLine] = deque(maxlen=MAX_LINES)
+        self.revision = 0
+
+    def add(self, line: LogLine) -> None:
+        self.revision += 1
+        if line.election is not None:
+            self._drop_outdated_cards(line.election.origin)
+        place = len(self.lines)
+        while place and self.lines[place - 1].shown_at > line.shown_at:
+            place -= 1
+        if place == len(self.lines):
+            self.lines.append(line)
+            return
+        if len(self.lines) == self.lines.maxlen:
+            if place == 0:
+                return
+            self.lines.popleft()
+            place -= 1
+        self.lines.insert(place, line)
+
+    def _drop_outdated_cards(self, origin: float) -> None:
+        for place in range(len(self.lines) - 1, -1, -1):
+            held = self.lines[place].election
+            if held is not None and (held.origin == origin or self.lines[place].ongoing):
+                del self.lines[place]
+
+    def rename_nodes(self, names: Mapping[str, str]) -> None:
+        for place, line in enumerate(list(self.lines)):
+            if line.fact is not None:
+                self.lines[place] = describe(line.fact, names, (), line.at) or line
+        self.revision += 1
+
+    def copy(self) -> EventLog:
+        clone = EventLog()
+        clone.lines.extend(self.lines)
+        clone.revision = self.revision
+        return clone
+
+    def newest_first(self, topic: Topic | None) -> tuple[LogLine, ...]:
+        """Return a topic's lines (problems include all warnings), or all lines with cards for election steps."""
+        if topic is None:
+            return tuple(reversed(self._without_election_steps()))
+        problems = topic is Topic.PROBLEMS
+        return tuple(
+            line for line in reversed(self.lines) if line.topic is topic or (problems and line.level is not Level.INFO)
+        )
+
+    def _without_election_steps(self) -> list[LogLine]:
+        cards = sorted(
+            ((line.election.origin, line) for line in self.lines if line.election is not None), key=lambda card: card[0]
+        )
+        origins = [origin for origin, _ in cards]
+
+        def on_a_card(line: LogLine) -> bool:
+            place = bisect_right(origins, line.at + _BEFORE_ELECTION_S) - 1
+            if line.step_of is None or place < 0:
+                return False
+            card = cards[place][1]
+            election = card.election
+            if election is None or not (
+                card.ongoing or line.at <= election.origin + seconds_of(election) + _AFTER_ELECTION_S
+            ):
+                return False
+            lost = (election.old_leader, election.fault.node if election.fault is not None else None)
+            return not line.step_of or line.step_of in lost
+
+        return [line for line in self.lines if not on_a_card(line)]
+
+
+_ELECTION_STEP_FACTS = frozenset(
+    {
+        *(FactKind.LEADER_LOST, FactKind.TERM_ADVANCED, FactKind.ELECTED, FactKind.LEADER_SERVING, FactKind.ALL_AGREE),
+        FactKind.FOLLOWS_DEAD_LEADER,
+    }
+)
+_BEFORE_ELECTION_S, _AFTER_ELECTION_S = 0.1, 1.0
+
+
+def _step_of(event: Event) -> str | None:
+    match event:
+        case FactObserved(fact) if fact.kind in _ELECTION_STEP_FACTS:
+            return ""
+        case FactObserved(fact) if fact.kind in (FactKind.NODE_DOWN, FactKind.NOT_ANSWERING):
+            return fact.node
+        case FaultCaused(fault) if fault.kind in ALL_FAULTS:
+            return fault.node
+        case WindowClosed():
+            return ""
+        case _:
+            return None
+
+
+def next_topic(topic: Topic | None) -> Topic | None:
+    """Return the next topic in the filter's cycle; None stands for all lines."""
+    topics: list[Topic | None] = [None, *Topic]
+    return topics[(topics.index(topic) + 1) % len(topics)]
+
+
+def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> LogLine:
+    at = election.origin + seconds_of(election)
+    words = election_text(election, names, ongoing=ongoing)
+    return LogLine(at, "◔", words, Topic.CLUSTER, event_text.election_level(election), election, ongoing)
+
+
+def describe(event: Event, names: Mapping[str, str], known: Collection[float], now: float) -> LogLine | None:
+    """Return the log line for ``event``, if it has one. ``known`` has the origins of elections that are already logged;
+    ``now`` is the time of events without their own."""
+    if isinstance(event, ElectionMeasured):
+        return election_line(event.election, names)
+    line = event_text.line_of(event, lambda node: name_of(node, names), known, now)
+    if line is None:
+        return None
+    way_out = "; 'remove leftovers' deletes them" if isinstance(event, LeftoversFound) else ""
+    fact = event if isinstance(event, FactObserved) else None
+    text = clean(line.text) + way_out
+    return LogLine(line.at, line.glyph, text, line.topic, line.level, step_of=_step_of(event), fact=fact)
+
+
+def deferred_text(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:
+    """Return the text about a deferred run, with the key that cancels a run that waits for the data."""
+    text = clean(event_text.deferred_run_text(event))
+    if not stop_key or isinstance(event, DeferredRunDropped) or event.after:
+        return text
+    return f"{text}; {stop_key} cancels {'it' if len(event.names) == 1 else 'them'}"
+
+
+def fault_text(fault: Fault, names: Mapping[str, str]) -> str:
+    return clean(run_timeline.fault_text(fault, lambda node: name_of(node, names)))

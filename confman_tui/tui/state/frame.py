@@ -1,0 +1,36 @@
+"""The inputs of one drawing of the panes: state, history, time and the user's choices."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from confman_tui.tui.history.history import History
+from confman_tui.tui.state.ui_state import UiState
+
+
+@dataclass(frozen=True, slots=True)
+class ReplayPosition:
+    """How far a replay has come, and how fast it plays."""
+
+    position_s: float
+    """Seconds from the recording's start."""
+    length_s: float
+    speed: float
+    paused: bool
+    ended: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Frame:
+    """The inputs of one drawing; each pane uses what it needs."""
+
+    state: UiState
+    history: History
+    now: float
+    events_behind: int | None = None
+    """Events that have arrived since the view was frozen; None while it is live."""
+    screen_lag_s: float = 0.0
+    """The TUI's greatest event-loop lag in the last second."""
+    closing_since: float | None = None
+    replay: ReplayPosition | None = None
+    """None for a live session."""

@@ -1,0 +1,112 @@
+"""The rows of the scenario table: one per scenario, with live metrics or the last run's results."""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+from dataclasses import dataclass, field, replace
+from enum import StrEnum
+
+from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
+from confman_tui.load.run_model import Cause, SecondSample
+from confman_tui.results.model import ScenarioResult, ThresholdResult
+from confman_tui.results.verdict import Verdict, verdict_of
+from confman_tui.session.events import ScenarioStarted
+from confman_tui.settings.scenarios import PRESETS, Scenario, Target, custom
+from confman_tui.tui.state.latency_buckets import LatencyBuckets
+from confman_tui.tui.text import clean
+
+DRILL = Scenario("e", "drill", 10, 0.0, Target.LEADER, 1.0, (0.05, 0.1))
+"""The load of an election drill, shown as a row while the drill is running."""
+
+
+LIVE_HISTOGRAM_S = 15
+
+
+class RowStatus(StrEnum):
+    """The state of a scenario in this session."""
+
+    NEVER = "never"
+    QUEUED = "queued"
+    RUNNING = "running"
+    DONE = "done"
+    STOPPED = "stopped"
+
+
+@dataclass(slots=True)
+class Row:
+    """One scenario's row."""
+
+    scenario: Scenario
+    status: RowStatus = RowStatus.NEVER
+    started: ScenarioStarted | None = None
+    sample: SecondSample | None = None
+    generator: GeneratorSample | None = None
+    """The load generator's and its machine's resource use in about the same second."""
+    requests: int = 0
+    failed: Counter[Cause] = field(default_factory=Counter)
+    error_texts: Counter[str] = field(default_factory=Counter)
+    per_node: Counter[str] = field(default_factory=Counter)
+    max_us: int | None = None
+    recent_latencies: deque[LatencyBuckets] = field(default_factory=lambda: deque(maxlen=LIVE_HISTOGRAM_S))
+    result: ScenarioResult | None = None
+    verdict: Verdict | None = None
+    rate: float | None = None
+    """Open loop: the target requests per second, now or at the last run's end. None: closed loop."""
+    thresholds: tuple[ThresholdResult, ...] = ()
+    limit: GeneratorBound | None = None
+    """Why the generator is or was the limit of the present or last run."""
+
+    def start(self, event: ScenarioStarted) -> None:
+        """Begin a run of this scenario, clearing the earlier run's metrics."""
+        self.status = RowStatus.RUNNING
+        self.started = event
+        self.sample = None
+        self.generator = None
+        self.result = self.verdict = None
+        self.requests = 0
+        self.failed = Counter()
+        self.error_texts = Counter()
+        self.per_node = Counter()
+        self.max_us = None
+        self.recent_latencies.clear()
+        self.rate = event.rate
+        self.limit = None
+        self.thresholds = ()
+
+    def add(self, sample: SecondSample) -> None:
+        self.sample = sample
+        self.requests += sample.ok + sample.failures
+        self.failed.update(sample.failed)
+        self.error_texts.update(sample.error_texts)
+        self.per_node.update(sample.per_node)
+        self.recent_latencies.append(LatencyBuckets(sample.latencies))
+        if sample.max_us is not None:
+            self.max_us = max(self.max_us or 0, sample.max_us)
+
+    def end(self, result: ScenarioResult) -> None:
+        self.status = RowStatus.STOPPED if result.outcome.stopped_early else RowStatus.DONE
+        self.result = result
+        self.sample = None
+        self.recent_latencies.clear()
+        self.limit = result.generator_bound
+        self.thresholds = result.thresholds
+        self.verdict = verdict_of(result)
+
+    def copy(self) -> Row:
+        return replace(
+            self,
+            failed=Counter(self.failed),
+            error_texts=Counter(self.error_texts),
+            per_node=Counter(self.per_node),
+            recent_latencies=deque(self.recent_latencies, maxlen=LIVE_HISTOGRAM_S),
+        )
+
+    @property
+    def failures(self) -> int:
+        return self.result.outcome.failures if self.result else sum(self.failed.values())
+
+
+def workload_row(started: ScenarioStarted, key: str) -> Row:
+    """Return a row for a run that has none yet: a preset or, in a replay, a workload file known only by name."""
+    named = custom(replace(DRILL.workload, name=clean(started.name, 40)), started.users, started.duration_s or 0.0)
+    return Row(replace(next((preset for preset in PRESETS if preset.name == started.name), named), key=key))

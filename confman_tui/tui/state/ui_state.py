@@ -1,0 +1,195 @@
+"""The state that the TUI shows, as a plain model without Textual, clock or threads. `updates` changes it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from confman_tui.cluster.elections import Election, Fault, FaultKind, WriteWindow
+from confman_tui.cluster.health.model import ClusterHealth
+from confman_tui.cluster.states import ClusterView
+from confman_tui.cluster.watch_summary import WatchSummary
+from confman_tui.core.errors import EXIT_NO_CLUSTER
+from confman_tui.history.write_verdict import Verification
+from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
+from confman_tui.load.run_model import SecondSample
+from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult, ThresholdResult
+from confman_tui.session.events import (
+    ConfigurationChanged,
+    NoticeGiven,
+    Phase,
+    ProgressMade,
+    RunDeferred,
+    WatchModeChanged,
+)
+from confman_tui.session.exit_reasons import ExitReasons
+from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.settings.scenarios import Scenario
+from confman_tui.tui.state.batch import Batch
+from confman_tui.tui.state.event_log import EventLog
+from confman_tui.tui.state.rows import DRILL, Row
+
+BUSY_PHASES = frozenset(
+    {
+        *(Phase.GATHERING, Phase.SEEDING, Phase.WAITING, Phase.RUNNING, Phase.STOPPING),
+        *(Phase.DRILL, Phase.VERIFYING, Phase.CLEANING),
+    }
+)
+"""Phases in which quitting by accident would lose something."""
+
+DISRUPTIVE_FAULTS = frozenset(ALL_FAULTS)
+
+
+@dataclass(slots=True)
+class UiState:
+    """Everything that is shown, except the history behind lanes and graphs."""
+
+    rows: dict[str, Row]
+    drill_row: Row = field(default_factory=lambda: Row(DRILL))
+    keymap: Mapping[str, str] = field(default_factory=dict)
+    replayed: bool = False
+    """Whether this is a replay. Keys that affect a cluster are then neither active nor shown."""
+    watched: WatchSummary | None = None
+    """The observations of ``confman-tui watch``; None in any other session."""
+    phase: Phase = Phase.STARTING
+    phase_detail: str = ""
+    phase_since: float = 0.0
+    config: ConfigurationChanged | None = None
+    view: ClusterView | None = None
+    health: ClusterHealth | None = None
+    names: dict[str, str] = field(default_factory=dict)
+    polling_mode: WatchModeChanged | None = None
+    loop_lag_s: float = 0.0
+    progress: ProgressMade | None = None
+    running_scenario: str | None = None
+    rate: float | None = None
+    """The present run's target rate in requests per second; None: closed loop, or no run."""
+    queue: list[str] = field(default_factory=list)
+    """Scenarios of the present batch that have not begun."""
+    deferred: RunDeferred | None = None
+    """Scenarios that begin when the present activity has ended."""
+    sample: SecondSample | None = None
+    generator: GeneratorSample | None = None
+    """The latest resource use of the load generator and its machine."""
+    limit: GeneratorBound | None = None
+    """Since when and why the load generator limits the run; None if it doesn't."""
+    open_downtime: WriteWindow | None = None
+    last_ack: float | None = None
+    """Start of the last slot with an acknowledged write."""
+    ack_slots: list[tuple[float, int]] = field(default_factory=list)
+    """Acknowledged writes in the slots of the last two seconds."""
+    last_ack_event_at: float = 0.0
+    last_fault: dict[str, Fault] = field(default_factory=dict)
+    """The last fault injected or undone, by node."""
+    crashed_nodes: dict[str, NoticeGiven] = field(default_factory=dict)
+    """Nodes whose process ended by itself, each until it responds again."""
+    elections: list[Election] = field(default_factory=list)
+    ongoing_election: Election | None = None
+    verification: Verification | None = None
+    drill_rounds: tuple[DrillRound, ...] = ()
+    drill_ended: DrillEnded | None = None
+    """The last drill's verdict; None while one runs."""
+    ended: dict[str, ScenarioResult | DrillEnded | RunSeries] = field(default_factory=dict)
+    """The latest result of each scenario, drill or series so far, by name."""
+    batch: Batch = field(default_factory=Batch)
+    last: ScenarioResult | None = None
+    """The last run's result, until something new runs."""
+    thresholds: tuple[ThresholdResult, ...] = ()
+    series: RunSeries | None = None
+    leftovers: tuple[str, ...] = ()
+    log: EventLog = field(default_factory=EventLog)
+    cluster_found: bool = False
+    exit_reasons: ExitReasons = field(default_factory=ExitReasons)
+    events: int = 0
+    """The number of events so far, without gauges: shows how far a frozen view lags behind."""
+
+    @property
+    def exit_code(self) -> int:
+        return self.exit_reasons.code if self.cluster_found else self.exit_reasons.code_with(EXIT_NO_CLUSTER)
+
+    @property
+    def pending_scenarios(self) -> tuple[str, ...]:
+        return (*self.queue, *(self.deferred.names if self.deferred is not None else ()))
+
+    @property
+    def searching_capacity(self) -> bool:
+        found = self.series.capacity if self.series is not None else None
+        return found is not None and found.next_rate is not None
+
+    @property
+    def busy(self) -> bool:
+        """Whether quitting now would lose something that is running."""
+        return self.phase in BUSY_PHASES
+
+    @property
+    def steady(self) -> bool:
+        """Whether a run has a leader and successful writes, so that one redraw a second is enough."""
+        leads = self.view is not None and self.view.leader is not None
+        return self.phase is Phase.RUNNING and leads and self.open_downtime is None
+
+    @property
+    def loads_in_process(self) -> bool:
+        """Whether a thread of this process, rather than workers, generates load now."""
+        workers = self.sample is not None and bool(self.sample.worker_cpu)
+        return self.running_scenario is not None and self.phase in (Phase.RUNNING, Phase.DRILL) and not workers
+
+    @property
+    def running_row(self) -> Row | None:
+        return self.row(self.running_scenario) if self.running_scenario is not None else None
+
+    def row(self, name: str) -> Row | None:
+        return self.drill_row if name == DRILL.name else self.rows.get(name)
+
+    @property
+    def unsupported(self) -> tuple[str, ...]:
+        return self.config.unsupported if self.config is not None else ()
+
+    @property
+    def supported_rows(self) -> tuple[Row, ...]:
+        return tuple(row for name, row in self.rows.items() if name not in self.unsupported or row.started is not None)
+
+    @property
+    def shown_rows(self) -> tuple[Row, ...]:
+        drills = (self.drill_row,) if self.drill_row.started is not None else ()
+        return (*self.supported_rows, *drills)
+
+    @property
+    def last_span(self) -> tuple[float, float] | None:
+        """(start, end) of the last run, its warm-up included."""
+        if self.last is None:
+            return None
+        row = self.row(self.last.catalogue_name)
+        began = row.started.at if row is not None and row.started is not None else self.last.outcome.started
+        return began, self.last.outcome.ended
+
+    @property
+    def last_drill(self) -> DrillEnded | None:
+        """The drill to which the last run belonged; None if it was a scenario."""
+        return self.drill_ended if self.last is not None and self.last.name == DRILL.name else None
+
+    @property
+    def ack_rate(self) -> int:
+        """Acknowledged writes in the last second with data."""
+        return sum(acknowledged for start, acknowledged in self.ack_slots if start >= self.last_ack_event_at - 1.0)
+
+    def nodes_with_fault(self, kinds: frozenset[FaultKind]) -> tuple[str, ...]:
+        """Return the nodes whose last fault is one of ``kinds``."""
+        return tuple(node for node, fault in self.last_fault.items() if fault.kind in kinds)
+
+    def copy(self) -> UiState:
+        return replace(
+            self,
+            rows={name: row.copy() for name, row in self.rows.items()},
+            drill_row=self.drill_row.copy(),
+            names=dict(self.names),
+            queue=list(self.queue),
+            last_fault=dict(self.last_fault),
+            crashed_nodes=dict(self.crashed_nodes),
+            log=self.log.copy(),
+            watched=self.watched and self.watched.copy(),
+        )
+
+
+def initial_state(catalogue: Sequence[Scenario]) -> UiState:
+    rows = {scenario.name: Row(scenario) for scenario in catalogue}
+    return UiState(rows=rows, exit_reasons=ExitReasons())

@@ -1,0 +1,275 @@
+"""Applies the session's events to the TUI's state."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from confman_tui.history.write_verdict import BrokenKey
+from confman_tui.results.late_phantoms import result_with_phantoms
+from confman_tui.results.model import RunSeries, ScenarioResult
+from confman_tui.session.events import (
+    ClusterChanged,
+    ConfigurationChanged,
+    DeferredRunDropped,
+    DrillEnded,
+    DrillRoundEnded,
+    ElectionAdvanced,
+    ElectionMeasured,
+    Event,
+    FaultCaused,
+    GeneratorLimitReached,
+    GeneratorWatched,
+    HealthChanged,
+    LateWritesFound,
+    LeftoversFound,
+    MetricsScraped,
+    NoticeGiven,
+    Phase,
+    PhaseChanged,
+    ProgressMade,
+    RateChanged,
+    RunDeferred,
+    SampleRecorded,
+    ScenarioEnded,
+    ScenarioStarted,
+    SeriesEnded,
+    SeriesStepEnded,
+    StreamsSampled,
+    ThresholdsChanged,
+    VerificationEnded,
+    WatchModeChanged,
+    WritesAcknowledged,
+)
+from confman_tui.settings.scenarios import WORKLOAD_KEY
+from confman_tui.tui.node_names import display_names
+from confman_tui.tui.state.batch import Batch
+from confman_tui.tui.state.event_log import describe, election_line
+from confman_tui.tui.state.rows import DRILL, RowStatus, workload_row
+from confman_tui.tui.state.ui_state import UiState
+
+MAX_ELECTIONS = 500
+
+
+def queue_scenarios(state: UiState, names: Sequence[str]) -> None:
+    state.queue = [name for name in names if name in state.rows]
+    state.batch = Batch(tuple(names))
+    _mark_queued(state, names)
+
+
+def _mark_queued(state: UiState, names: Sequence[str]) -> None:
+    for name in names:
+        row = state.rows.get(name)
+        if row is not None and row.status is not RowStatus.RUNNING:
+            row.status = RowStatus.QUEUED
+
+
+def note_ended(state: UiState, name: str, ended: ScenarioResult | DrillEnded | RunSeries) -> None:
+    """Store a run's result, replacing an earlier result of the same name."""
+    state.ended.pop(name, None)
+    state.ended[name] = ended
+
+
+def _unmark_queued(state: UiState, names: Sequence[str]) -> None:
+    for name in names:
+        row = state.rows.get(name)
+        if row is not None and row.status is RowStatus.QUEUED:
+            row.status = RowStatus.DONE if row.result else RowStatus.NEVER
+
+
+def apply(state: UiState, event: Event, now: float) -> bool:
+    """Apply ``event`` to ``state``; return True if it should be drawn at once, False for a gauge."""
+    match event:
+        case ClusterChanged(news) | ElectionMeasured(news) if state.watched is not None:
+            state.watched.take(news)
+    if isinstance(event, ClusterChanged):
+        state.view = event.view
+        state.loop_lag_s = event.loop_lag_s
+        if state.crashed_nodes:
+            answered = {node.node: node.last_answer or 0.0 for node in event.view.nodes}
+            state.crashed_nodes = {
+                node: notice for node, notice in state.crashed_nodes.items() if answered.get(node, 0.0) <= notice.at
+            }
+        if tuple(state.names) != (nodes := tuple(view.node for view in event.view.nodes)):
+            state.names = display_names(nodes, state.health)
+        return event.news
+    if isinstance(event, HealthChanged):
+        if state.watched is not None:
+            state.watched.health.add(event.health)
+        known, state.health = state.health, event.health
+        if known is not None and not event.news:
+            return False
+        state.names = display_names([one.endpoint for one in event.health.members if one.endpoint], event.health)
+        if known is None:
+            state.log.rename_nodes(state.names)
+    if isinstance(event, WritesAcknowledged):
+        _record_acks(state, event)
+        return False
+    if isinstance(event, ProgressMade):
+        state.progress = event
+        return False
+    if isinstance(event, WatchModeChanged):
+        state.polling_mode = event
+        return False
+    if isinstance(event, StreamsSampled | MetricsScraped):
+        return False  # the history keeps it
+    if isinstance(event, GeneratorWatched):
+        state.generator = event.sample
+        return False
+    if isinstance(event, ThresholdsChanged) and not event.broken:
+        _apply_run_event(state, event)
+        return False
+    if isinstance(event, ElectionAdvanced):
+        state.ongoing_election = event.election
+        state.log.add(election_line(event.election, state.names, ongoing=True))
+        return True
+    line = describe(event, state.names, {election.origin for election in state.elections}, now)
+    if line is not None:
+        state.log.add(line)
+    state.events += 1
+    _apply_event(state, event)
+    return not isinstance(event, SampleRecorded)
+
+
+def _apply_event(state: UiState, event: Event) -> None:
+    state.exit_reasons.take(event)
+    match event:
+        case PhaseChanged():
+            _change_phase(state, event)
+        case ConfigurationChanged():
+            state.config = event
+            state.names = display_names(event.nodes, state.health)
+            if state.view is None or tuple(node.node for node in state.view.nodes) != event.nodes:
+                state.view = None
+        case NoticeGiven(node=node) if node:
+            state.crashed_nodes[node] = event
+        case FaultCaused(fault):
+            state.last_fault[fault.node] = fault
+        case ElectionMeasured(election):
+            if state.ongoing_election is not None and state.ongoing_election.origin <= election.origin:
+                state.ongoing_election = None
+            state.elections = [known for known in state.elections if known.origin != election.origin]
+            state.elections = [*state.elections, election][-MAX_ELECTIONS:]
+        case VerificationEnded(_, result):
+            state.verification = result
+        case LateWritesFound(name, keys=keys):
+            _add_late_writes(state, name, keys)
+        case DrillRoundEnded(ended):
+            before = state.drill_rounds if state.drill_ended is None else ()
+            state.drill_rounds, state.drill_ended = (*before, ended), None
+        case DrillEnded():
+            state.drill_rounds, state.drill_ended = event.rounds, event
+            state.verification = event.verification or state.verification
+            note_ended(state, DRILL.name, event)
+        case SeriesStepEnded(series):
+            state.series = series
+        case SeriesEnded(series):
+            state.series = series
+            for name in series.scenarios:
+                state.ended.pop(name, None)  # its last step
+            note_ended(state, series.title, series)
+            # the last trial of a search is usually one that failed
+            if series.capacity is not None and (at := series.capacity.best_trial) is not None:
+                best = series.points[at].results[0]
+                state.thresholds = best.thresholds
+                if (row := state.row(best.catalogue_name)) is not None:
+                    row.rate = best.rate
+                    row.end(best)
+        case LeftoversFound(namespaces):
+            state.leftovers = namespaces
+        case _:
+            _apply_run_event(state, event)
+
+
+def _add_late_writes(state: UiState, name: str, keys: Sequence[BrokenKey]) -> None:
+    """Add phantom writes that were found late to their run's result, in its row and in the summary."""
+    together = tuple(result_with_phantoms(one, keys) if one.name == name else one for one in state.batch.results)
+    state.batch = replace(state.batch, results=together)
+    for row in state.shown_rows:
+        if row.result is not None and row.result.name == name:
+            result = result_with_phantoms(row.result, keys)
+            row.end(result)
+            if state.last is not None and state.last.name == name:
+                state.last, state.thresholds = result, row.thresholds
+            if result.catalogue_name in state.ended and name != DRILL.name:
+                note_ended(state, result.catalogue_name, result)
+
+
+def _apply_run_event(state: UiState, event: Event) -> None:
+    match event:
+        case ScenarioStarted(name):
+            state.running_scenario = name
+            state.rate = event.rate
+            state.last = None
+            if state.batch.over:
+                state.batch = Batch()
+            state.thresholds = ()
+            if name in state.queue:
+                state.queue.remove(name)
+            if (row := state.row(name)) is None:
+                row = state.rows[name] = workload_row(event, state.keymap.get("workload", WORKLOAD_KEY).split(",")[0])
+            row.start(event)
+        case RunDeferred():
+            state.deferred = event
+            _mark_queued(state, event.names)
+        case DeferredRunDropped(names):
+            state.deferred = None
+            _unmark_queued(state, [name for name in names if name not in state.queue])
+        case RateChanged(name, _, rate):
+            state.rate = rate
+            if (row := state.row(name)) is not None:
+                row.rate = rate
+        case SampleRecorded(name, sample):
+            state.sample = sample
+            state.limit = event.limit
+            if (row := state.row(name)) is not None:
+                row.add(sample)
+                row.generator = event.generator
+        case ThresholdsChanged(name, thresholds=thresholds):
+            state.thresholds = thresholds
+            if (row := state.row(name)) is not None:
+                row.thresholds = thresholds
+        case GeneratorLimitReached(name):
+            if (row := state.row(name)) is not None:
+                row.limit = event.bound
+        case ScenarioEnded(result):
+            state.running_scenario = state.rate = None
+            state.sample = None
+            state.limit = None
+            state.last, state.thresholds = result, result.thresholds
+            state.batch = state.batch.with_result(result)
+            note_ended(state, result.catalogue_name, result)
+            if (row := state.row(result.catalogue_name)) is not None:
+                row.end(result)
+        case _:
+            pass
+
+
+def _change_phase(state: UiState, event: PhaseChanged) -> None:
+    state.phase = event.phase
+    state.phase_detail = event.detail
+    state.phase_since = event.at
+    state.progress = None
+    if (
+        event.phase in (Phase.GATHERING, Phase.SEEDING, Phase.IDLE, Phase.RUNNING, Phase.DRILL)
+        and not state.cluster_found
+    ):
+        state.cluster_found = True
+    if event.phase is Phase.DRILL and state.drill_ended is not None:
+        state.drill_rounds, state.drill_ended = (), None
+    if event.phase in (Phase.IDLE, Phase.OFFLINE, Phase.CLOSED):
+        _unmark_queued(state, state.queue)
+        state.queue, state.batch = [], replace(state.batch, over=True)
+        state.running_scenario = state.rate = None
+        waiting, state.deferred = state.deferred, None
+        if waiting is not None and event.phase is Phase.IDLE:
+            queue_scenarios(state, waiting.names)  # their turn has come
+
+
+def _record_acks(state: UiState, event: WritesAcknowledged) -> None:
+    state.open_downtime = event.open_window
+    state.last_ack_event_at = event.at
+    if event.counts:
+        state.last_ack = event.counts[-1][0]
+    merged = [*state.ack_slots, *event.counts]
+    state.ack_slots = [slot for slot in merged if slot[0] >= event.at - 2.0]

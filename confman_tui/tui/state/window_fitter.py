@@ -1,0 +1,35 @@
+"""Fits the time window of the timeline and the graphs to the current run, and afterwards to the last run."""
+
+from __future__ import annotations
+
+from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.results.model import ScenarioResult
+from confman_tui.session.events import Event, FactObserved, FaultCaused, Phase, PhaseChanged, ScenarioStarted
+from confman_tui.tui.charts.axis import CurrentRun, TimeWindow
+from confman_tui.tui.state.ui_state import UiState
+
+
+class WindowFitter:
+    """Fits a time window to each run."""
+
+    def __init__(self, window: TimeWindow) -> None:
+        self._window = window
+        self.last_fitted: ScenarioResult | None = None
+
+    def apply(self, event: Event, state: UiState) -> None:
+        """Adjust the window once ``state`` has the event. A fault or a lost leader after a run makes it live again."""
+        if isinstance(event, ScenarioStarted):
+            planned_s = event.duration_s and event.warmup_s + event.duration_s
+            self._window.current_run = CurrentRun(event.name, event.at, planned_s)
+        elif isinstance(event, PhaseChanged) and event.phase in (Phase.IDLE, Phase.OFFLINE, Phase.SEEDING):
+            self._window.current_run = None
+        match event:
+            case ScenarioStarted() | FaultCaused() | FactObserved(fact=Fact(kind=FactKind.LEADER_LOST)):
+                if self._window.fitted:
+                    self._window.go_live()
+            case PhaseChanged(phase=Phase.IDLE) if (last := state.last) is not None and last is not self.last_fitted:
+                self.last_fitted = last
+                if (span := state.last_span) is not None:
+                    self._window.fit(last.name, *span)
+            case _:
+                pass

@@ -1,0 +1,1 @@
+"""The terminal below Textual: its colours, its clipboard and its escape codes."""

@@ -1,0 +1,1 @@
+"""The widgets that draw graphs and the cluster's timeline."""

@@ -1,0 +1,236 @@
+"""The graph widgets: while visible, they show the renderer's latest drawing and request the next."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from itertools import count
+from typing import Any, ClassVar
+
+from confman_tui.results.graphs import model
+from confman_tui.tui.charts.axis import TimeAxis, format_span
+from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot
+from confman_tui.tui.charts.health import HealthPlot
+from confman_tui.tui.charts.heartbeats import HeartbeatPlot
+from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.sizing import LegendItem, legend_of, spec_of
+from confman_tui.tui.charts.spec import GraphSpec
+from confman_tui.tui.charts.strips import Row
+from confman_tui.tui.charts.vitals import Vital, VitalPlot
+from confman_tui.tui.history.history import History
+from confman_tui.tui.widgets.graphs.base import PictureWidget, TitlePart
+
+Build = Callable[[int, int], GraphSpec | None]
+"""Returns the graph for a width and a height; None when there is nothing to draw."""
+
+_keys = count(1)
+
+
+class Graph(PictureWidget):
+    """One graph, drawn by the renderer process: Textual has no plots, and drawing here would delay the load."""
+
+    TITLE: ClassVar[str] = ""
+
+    def __init__(
+        self, renderer: ChartRenderer, *, empty_text: str = "", long_text: str = "", id: str | None = None
+    ) -> None:
+        """Without data, the graph shows ``long_text`` if all of it fits, else ``empty_text``."""
+        super().__init__(id=id)
+        self._long_text = long_text
+        self._renderer = renderer
+        self._empty_text = empty_text
+        self._key = f"graph-{next(_keys)}"
+        self._build: Build | None = None
+        self._requested_spec: GraphSpec | None = None
+
+    @property
+    def legend(self) -> tuple[LegendItem, ...]:
+        return ()
+
+    @property
+    def title(self) -> str:
+        return self.TITLE
+
+    def on_mount(self) -> None:
+        self.show(self._build)
+
+    def on_resize(self) -> None:
+        self.show(self._build)
+
+    def on_show(self) -> None:
+        self.show(self._build)
+
+    def on_unmount(self) -> None:
+        self._renderer.cancel(self._key)
+
+    def show(self, build: Build | None) -> None:
+        """Request the drawing that ``build`` describes, unless the widget is hidden or nothing changed."""
+        self._build = build
+        if not self.is_drawable:
+            return
+        width, height = self.size
+        spec = build(width, height) if build is not None else None
+        if spec is None or spec == self._requested_spec or self._titles is None:
+            self._set_legend()
+        if spec is None:
+            if self._requested_spec is not None or not self._rows or len(self._rows) != height:
+                self._renderer.cancel(self._key)
+            self._requested_spec = None
+            self._paint_placeholder(width, height)
+        elif spec != self._requested_spec:
+            self._requested_spec = spec
+            answer = partial(self.paint, roles=[_with_emphasis(role) for role in spec.roles()], size=self.size)
+            self._renderer.request(self._key, spec, answer)
+
+    def on_painted(self) -> None:
+        """Show the legend along with its graph: separate changes would make Textual compose the screen twice."""
+        self._set_legend()
+
+    def _paint_placeholder(self, width: int, height: int) -> None:
+        lines = self._long_text.split("\n")
+        if not self._long_text or len(lines) > height or max(map(len, lines)) > width:
+            lines = [line for line in self._empty_text.split("\n") if len(line) <= width][:height]
+        above = (height - len(lines)) // 2
+        style = self.role_number("dim")
+        rows: list[Row] = [[" " * width, style] for _ in range(height)]
+        for y, line in enumerate(lines, above):
+            rows[y] = [line.center(width), style]
+        self.paint(rows)
+
+    def _set_legend(self) -> None:
+        room = self.outer_size.width - 6
+        subtitle: list[TitlePart] = []
+        for glyph, word, role in self.legend:
+            text = f"{'  ' if subtitle else ''}{glyph} {word}"
+            if len(text) > room:
+                break
+            room -= len(text)
+            subtitle.append((text, role))
+        self.set_borders([(self.title, "")], subtitle)
+
+
+def _with_emphasis(role: str) -> str:
+    return f"{role} bold" if role.startswith("term") or role == "p99" else role
+
+
+class TimeGraph(Graph):
+    """A graph on the dashboard's time axis. Pass the result of `builder_for` to `show`."""
+
+    PLOT: ClassVar[type[TimePlot]]
+    AGGREGATE: ClassVar[str]
+    """How the seconds behind one point are combined, for the title: mean, worst or max."""
+
+    def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
+        super().__init__(renderer, **options)
+        self.plot = self.PLOT()
+
+    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
+        """Return the function that builds this period's spec. ``names`` maps base URLs to short names."""
+        self.plot.names = names
+        return partial(self.plot.spec, axis, history)
+
+    @property
+    def legend(self) -> tuple[LegendItem, ...]:
+        return self.plot.legend
+
+    @property
+    def title(self) -> str:
+        seconds = self.plot.seconds_per_point
+        return self.TITLE if seconds <= 1 else f"{self.TITLE}, {self.AGGREGATE} of {format_span(seconds)}"
+
+
+class ThroughputGraph(TimeGraph):
+    """Requests per second: successful ones as an area, failed ones as columns of their cause's glyph."""
+
+    TITLE = "throughput · requests/s"
+    PLOT = ThroughputPlot
+    AGGREGATE = "mean"
+
+    def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
+        super().__init__(renderer, **options)
+        self.idle_texts = self._empty_text, self._long_text
+
+    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
+        """Return the spec builder, hiding the scenario menu during a run so that it can't flash up at the start."""
+        self._empty_text, self._long_text = self.idle_texts if axis.origin is None else ("no request yet", "")
+        return super().builder_for(axis, history, names)
+
+
+class LatencyGraph(TimeGraph):
+    """Latency percentiles of successful requests, in milliseconds on a logarithmic axis."""
+
+    TITLE = "latency · ms, log"
+    PLOT = LatencyPlot
+    AGGREGATE = "worst"
+    plot: LatencyPlot
+    percentiles_key = ""
+
+    def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
+        super().__init__(renderer, **options)
+        self._health = HealthPlot()
+        self._idle = False
+
+    @property
+    def legend(self) -> tuple[LegendItem, ...]:
+        if self._idle:
+            return self._health.legend
+        offers = self.percentiles_key and self.plot.legend and not self.plot.all_percentiles
+        return (*self.plot.legend, (self.percentiles_key, "adds p95, max", "dim")) if offers else self.plot.legend
+
+    @property
+    def title(self) -> str:
+        return self._health.TITLE if self._idle else super().title
+
+    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
+        """Return the spec builder, which falls back to health check latency in a period without requests."""
+        self._health.names = names
+
+        def spec(width: int, height: int) -> GraphSpec | None:
+            drawn = self.plot.spec(axis, history, width, height)
+            health = self._health.spec(axis, history, width, height) if drawn is None and not axis.origin else None
+            self._idle = health is not None
+            return drawn if health is None else health
+
+        return spec
+
+
+class HeartbeatGraph(TimeGraph):
+    """The leader's slowest heartbeat rounds and each node's slowest WAL fsyncs, where nodes have metrics."""
+
+    TITLE = "slowest heartbeat and WAL fsync · ms, log"
+    PLOT = HeartbeatPlot
+    AGGREGATE = "worst"
+
+
+class VitalGraph(TimeGraph):
+    """The graph of one cluster health metric."""
+
+    PLOT = VitalPlot
+    AGGREGATE = "max"
+
+    def __init__(self, renderer: ChartRenderer, vital: Vital) -> None:
+        super().__init__(renderer, empty_text=vital.empty_text)
+        self.vital = vital
+        self.plot = VitalPlot(vital)
+
+    @property
+    def title(self) -> str:
+        return self.vital.title + super().title
+
+
+class ResultGraph(Graph):
+    """Shows a graph from the reports' graph model."""
+
+    _graph: model.Graph | None = None
+
+    @property
+    def legend(self) -> tuple[LegendItem, ...]:
+        return legend_of(self._graph) if self._graph else ()
+
+    @property
+    def title(self) -> str:
+        return self._graph.heading if self._graph else self.TITLE
+
+    def show_graph(self, graph: model.Graph | None) -> None:
+        self._graph = graph
+        self.show(partial(spec_of, graph) if graph else None)

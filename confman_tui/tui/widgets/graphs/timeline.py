@@ -1,0 +1,250 @@
+"""The cluster's timeline: who led, who followed, when writes went through, in which term."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import ClassVar
+
+from textual import events
+from textual.binding import Binding, BindingType
+from textual.geometry import Size
+from textual.message import Message
+
+from confman_tui.cluster.states import STATE_TEXT, NodeState
+from confman_tui.results.timeline.run_timeline import outage_cause
+from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
+from confman_tui.tui.charts.grid import Grid
+from confman_tui.tui.charts.lanes import Lanes, label_width
+from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS, term_role
+from confman_tui.tui.charts.reads_lane import STALE_GLYPH
+from confman_tui.tui.history.history import History
+from confman_tui.tui.history.moments import Moment
+from confman_tui.tui.node_names import display_names, name_of
+from confman_tui.tui.numbers import milliseconds, short_seconds
+from confman_tui.tui.text import clean
+from confman_tui.tui.widgets.graphs.base import PictureWidget, TitlePart
+
+_LEGEND_MIN_SHARE = 0.01
+"""The legend names a node state only if it covers this share of the axis."""
+
+
+class ClusterTimeline(PictureWidget, can_focus=True):
+    """A lane per node, a lane of acknowledged writes and a line of Raft terms, on the dashboard's time axis."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("left", "move(-1)", "Cursor back", show=False),
+        Binding("right", "move(1)", "Cursor forward", show=False),
+        Binding("shift+left", "move(-10)", "Cursor far back", show=False),
+        Binding("shift+right", "move(10)", "Cursor far forward", show=False),
+        Binding("pageup", "scroll_time(-0.5)", "Back in time", show=False),
+        Binding("pagedown", "scroll_time(0.5)", "Forward in time", show=False),
+        Binding("plus,equals_sign", "zoom(True)", "Zoom in", show=False),
+        Binding("minus", "zoom(False)", "Zoom out", show=False),
+        Binding("end,0", "live", "Follow the clock", show=False),
+        Binding("escape", "drop_cursor", "Cursor off", show=False),
+    ]
+
+    class ViewChanged(Message):
+        """The window was zoomed or scrolled here: everything on its axis must be drawn again."""
+
+    class CursorMoved(Message):
+        """The cursor has moved to another moment."""
+
+        def __init__(self, at: float | None) -> None:
+            super().__init__()
+            self.at = at
+            """Seconds since the epoch; None when there is no cursor."""
+
+    def __init__(self, window: TimeWindow, *, writes: bool = True, id: str | None = None) -> None:
+        """Create the timeline on the graphs' ``window``; ``writes`` says whether writes have a lane."""
+        super().__init__(id=id)
+        self._window = window
+        self._lanes = Lanes(writes=writes)
+        self._view: tuple[TimeAxis, History] | None = None
+        self._names: dict[str, str] = {}
+        self._hover: int | None = None
+        self._cursor_time: float | None = None
+
+    def show(self, axis: TimeAxis, history: History) -> None:
+        """Show this period of the history; to be called twice a second at most."""
+        self._view = (axis, history)
+        names = {
+            node: clean(name, 40) for node, name in display_names(history.nodes, history.assessments.latest).items()
+        }
+        if names != self._names:
+            self._names = names
+            self.refresh(layout=True)
+        self._draw()
+
+    def reset_scale(self) -> None:
+        self._lanes.reset_scale()
+
+    def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
+        reads = self._view is not None and self._view[1].reads.has_reads
+        return max(len(self._names), 1) + self._lanes.writes + reads + 1
+
+    def on_mount(self) -> None:
+        self._draw()
+
+    def on_resize(self) -> None:
+        self._draw()
+
+    def on_show(self) -> None:
+        self._draw()
+
+    def on_mouse_move(self, event: events.MouseMove) -> None:
+        offset = event.get_content_offset(self)
+        column = None if offset is None else offset.x - self._label_width()
+        if column is not None and column < 0:
+            column = None
+        if column != self._hover:
+            self._hover = column
+            self._cursor_changed()
+
+    def on_leave(self) -> None:
+        if self._hover is not None:
+            self._hover = None
+            self._cursor_changed()
+
+    def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
+        event.stop()
+        self.action_scroll_time(-0.1)
+
+    def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
+        event.stop()
+        self.action_scroll_time(0.1)
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Let escape through unless there is a cursor to remove."""
+        return self._cursor_time is not None or self._hover is not None if action == "drop_cursor" else True
+
+    def action_move(self, cells: int) -> None:
+        grid = self._grid()
+        if grid is None or self._view is None:
+            return
+        newest = min(grid.cell(self._view[0].now), grid.cells - 1)
+        current = self._cursor(grid)
+        target = newest if current is None else min(max(current + cells, 0), newest)
+        self._hover = None
+        self._cursor_time = grid.middle(target)
+        self._cursor_changed()
+
+    def action_drop_cursor(self) -> None:
+        self._cursor_time = self._hover = None
+        self._cursor_changed()
+
+    def action_scroll_time(self, fraction: float) -> None:
+        if self._view is not None:
+            axis, history = self._view
+            self._window.scroll(fraction, axis.now, history.first)
+            self.post_message(self.ViewChanged())
+
+    def action_zoom(self, closer: bool) -> None:
+        changed: Callable[[], bool] = self._window.zoom_in if closer else self._window.zoom_out
+        if changed():
+            self.post_message(self.ViewChanged())
+
+    def action_live(self) -> None:
+        self._window.go_live()
+        self.post_message(self.ViewChanged())
+
+    def _label_width(self) -> int:
+        return label_width(self._names, self.size.width)
+
+    def _grid(self) -> Grid | None:
+        if self._view is None or not self.size.width:
+            return None
+        return Grid.of(self._view[0], max(self.size.width - self._label_width(), 1))
+
+    def _cursor(self, grid: Grid) -> int | None:
+        if self._hover is not None:
+            return self._hover if self._hover < grid.cells else None
+        return None if self._cursor_time is None else min(max(grid.cell(self._cursor_time), 0), grid.cells - 1)
+
+    def _cursor_changed(self) -> None:
+        self._draw()
+        grid = self._grid()
+        cursor = None if grid is None else self._cursor(grid)
+        self.post_message(self.CursorMoved(None if grid is None or cursor is None else grid.middle(cursor)))
+
+    def _draw(self) -> None:
+        if not self.is_drawable:
+            return
+        grid = self._grid()
+        if grid is None or self._view is None:
+            self.set_borders([(f"cluster · {self._window.title}", "")], [])
+            return
+        axis, history = self._view
+        cursor = self._cursor(grid)
+        reads = self.size.height > max(len(self._names), 1) + 2
+        rows = self._lanes.rows(axis, history, self._names, self.size.width, self.role_number, cursor, reads=reads)
+        self.paint(rows)
+        room = self.outer_size.width - 6
+        if cursor is None:
+            # blanks, since a dot is one of the glyphs
+            subtitle = _parts_that_fit([*self._summary(axis, history), *_glyph_legend(axis, history)], room, "  ")
+        else:
+            subtitle = _parts_that_fit(self._moment_parts(history.moment(grid.middle(cursor), axis.now)), room)
+        self.set_borders([(f"cluster · {self._window.title}", "")], subtitle)
+
+    def _summary(self, axis: TimeAxis, history: History) -> list[TitlePart]:
+        changes = len(history.account.roles.changes(axis.start, axis.end))
+        parts: list[TitlePart] = []
+        if changes:
+            parts.append((f"{changes} leader change{'s' if changes > 1 else ''}", ""))
+        longest = max((one.seconds for one in history.account.outages(axis.start, axis.end, axis.now)), default=None)
+        if longest is not None:
+            parts.append((f"max write downtime {short_seconds(longest)}", "alarm"))
+        return parts
+
+    def _moment_parts(self, moment: Moment) -> list[TitlePart]:
+        """Return the state at the cursor as subtitle parts, the most important first."""
+        parts: list[TitlePart] = [(format_clock(moment.at, tenths=True), "text bold")]
+        parts += [
+            (f"{FAULT_GLYPH} {fault.kind.value} {name_of(fault.node, self._names)}", "warn") for fault in moment.faults
+        ]
+        if moment.states:
+            leads = "no leader" if moment.leader is None else f"★ {name_of(moment.leader, self._names)} leads"
+            term = "" if moment.term is None else f", term {moment.term}"
+            parts.append((leads + term, "alarm" if moment.leader is None else term_role(moment.term)))
+        if moment.outage is not None:
+            parts.append((f"write downtime {short_seconds(moment.outage.seconds)}", "alarm"))
+            if cause := outage_cause(moment.outage, lambda node: name_of(node, self._names)):
+                parts.append((clean(cause, 60), "warn"))
+        elif moment.acks_per_s >= 0.5:
+            parts.append((f"{moment.acks_per_s:.0f} writes/s", "good"))
+        if moment.bucket is not None and moment.bucket.p99_us is not None:
+            parts.append((f"p99 {milliseconds(moment.bucket.p99_us)} ms", "p99"))
+        for node, state in moment.states.items():
+            if node != moment.leader:
+                parts.append((f"{STATE_GLYPHS[state]} {name_of(node, self._names)} {STATE_TEXT[state]}", ""))
+        return parts if len(parts) > 1 else [*parts, ("no data", "dim")]
+
+
+def _glyph_legend(axis: TimeAxis, history: History) -> list[TitlePart]:
+    account = history.account
+    periods = [period for node in history.nodes for period in account.roles.states(node, axis.start, axis.end)]
+    seen = {state for start, end, (state, _) in periods if end - start >= axis.span * _LEGEND_MIN_SHARE}
+    usual = (NodeState.LEADER, NodeState.FOLLOWER, NodeState.REFUSED)
+    ranked = dict.fromkeys((*usual, NodeState.SILENT, *NodeState))
+    states = [state for state in ranked if state in seen - {NodeState.UNKNOWN}]
+    words = [f"{LANE_GLYPHS[state]} {STATE_TEXT[state]}" for state in states]
+    words += dict.fromkeys(
+        f"{FAULT_GLYPH} fault" if fault.kind in ALL_FAULTS else f"{FAULT_UNDONE_GLYPH} fault undone"
+        for fault in account.faults_between(axis.start, axis.end)
+    )
+    if history.reads.has_reads:
+        words.insert(len(usual), f"reads: {STALE_GLYPH} stale, × failed")
+    return [(word, "dim") for word in words]
+
+
+def _parts_that_fit(parts: list[TitlePart], room: int, gap: str = " · ") -> list[TitlePart]:
+    shown: list[TitlePart] = []
+    for text, role in parts:
+        joined = text if not shown else gap + text
+        if len(joined) > room:
+            break
+        room -= len(joined)
+        shown += [(joined, role)] if not shown else [(gap, ""), (text, role)]
+    return shown

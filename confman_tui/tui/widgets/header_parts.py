@@ -1,0 +1,352 @@
+"""The pieces of the header's text: write status, leader, activity, load generator and cluster settings."""
+
+from __future__ import annotations
+
+from confman_tui.clients.node_names import short_names
+from confman_tui.cluster.states import STATE_TEXT, UNREACHABLE_STATES, ClusterView, NodeState
+from confman_tui.cluster.watch_summary import WatchSummary
+from confman_tui.load.metrics.saturation import CPU_LIMIT, GeneratorLimit, exceeded_limit
+from confman_tui.load.run_model import SecondSample
+from confman_tui.results.tables.sentences import read_routing_text
+from confman_tui.session.events import Phase
+from confman_tui.settings.options.demo import timing_text
+from confman_tui.tui import numbers
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.keys.table import shown_key
+from confman_tui.tui.node_names import name_of
+from confman_tui.tui.state.frame import Frame, ReplayPosition
+from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.text import Part, clean
+
+SCREEN_LAG_LIMIT_S = 0.1
+"""From this event-loop lag on, the header says that the TUI, not the cluster, is slow."""
+FRESH_S = 1.0
+"""Writes count as succeeding if the last acknowledgement is younger than this."""
+_FRESH_WITHOUT_LEADER_S = 0.1
+"""Replaces `FRESH_S` while no leader is known."""
+
+_PHASE_LABELS = {
+    Phase.STARTING: "starting the demo cluster",
+    Phase.FINDING: "looking for the cluster",
+    Phase.GATHERING: "waiting for workers",
+    Phase.OFFLINE: "no cluster",
+    Phase.SEEDING: "seeding",
+    Phase.IDLE: "idle",
+    Phase.WAITING: "waiting for a leader",
+    Phase.RUNNING: "running",
+    Phase.STOPPING: "stopping",
+    Phase.DRILL: "drill",
+    Phase.VERIFYING: "checking acknowledged writes",
+    Phase.CLEANING: "cleaning up",
+    Phase.CLOSED: "closed",
+}
+_WORK_UNITS = {
+    Phase.SEEDING: "keys",
+    Phase.VERIFYING: "keys",
+    Phase.GATHERING: "workers",
+    Phase.FINDING: "s",
+    Phase.WAITING: "s",
+}
+
+
+def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
+    """Return the badge that says whether writes succeed now, based on acknowledged writes alone."""
+    state, now = frame.state, frame.now
+    if state.open_downtime is not None:
+        seconds = now - state.open_downtime.start
+        lasted = numbers.short_seconds(seconds) if seconds < 60 else numbers.minutes(seconds)
+        return Part(f" ✕ WRITE DOWNTIME {lasted} ", look.pill(look.alarm), 0, f" ✕ DOWNTIME {lasted} ", 4)
+    if state.running_scenario is not None and (sample := state.sample) is not None and sample.still_stalled:
+        users = f"{sample.still_stalled:,} user{'s' * (sample.still_stalled != 1)}"
+        lasted = numbers.short_seconds(sample.client_stall_s or 0.0)
+        return Part(f" ▲ client stall {lasted} · {users} ", look.pill(look.warn), 0, f" ▲ stall {lasted} ", 4)
+    if state.last_ack is None or now - state.last_ack > FRESH_S + 0.5:
+        # nothing writes, and a probe would take capacity from the run's reads
+        return _reads_badge(state, look) or Part(" ○ no write traffic ", look.pill(look.dim), 0)
+    if state.view is not None and state.view.leader is None and now - state.last_ack > _FRESH_WITHOUT_LEADER_S:
+        # too short yet to count as write downtime
+        return Part(" ▲ writes wait for a leader ", look.pill(look.warn), 0, " ▲ writes wait ", 4)
+    if state.running_scenario is None:
+        return Part(" ● probe writes succeed ", look.pill(look.good), 0, " ● probe ok ", 4)
+    per_second = f"{numbers.count(state.ack_rate)}/s"
+    return Part(f" ● writes succeed · {per_second} ", look.pill(look.good), 0, f" ● writes {per_second} ", 4)
+
+
+def _reads_badge(state: UiState, look: ThemeStyles) -> Part | None:
+    """Return the badge that says whether a run's reads succeed, or None if nothing reads."""
+    sample = state.sample
+    if sample is None or not (sample.reads_ok or sample.reads_failed):
+        return None
+    if not sample.reads_ok:
+        return Part(" ✕ ALL READS FAIL ", look.pill(look.alarm), 0)
+    per_second = f"{numbers.rate(sample.reads_ok / max(sample.end - sample.start, 1e-3))}/s"
+    return Part(f" ● reads succeed · {per_second} ", look.pill(look.good), 0, f" ● reads {per_second} ", 4)
+
+
+def leader_badge(watched: WatchSummary, frame: Frame, look: ThemeStyles) -> Part:
+    """Return the badge that says which node leads, for read-only monitoring."""
+    view, state = watched.view, frame.state
+    if view is None:
+        return Part(" ○ polling the nodes ", look.pill(look.dim), 0)
+    if view.leader is None:
+        seconds = numbers.short_seconds(watched.current_leaderless_s(frame.now))
+        return Part(
+            f" ✕ NO LEADER for {seconds} ({no_leader_reason(view, state)}) ",
+            look.pill(look.alarm),
+            0,
+            " ✕ NO LEADER ",
+            4,
+        )
+    name = name_of(view.leader, state.names)
+    term = "" if view.term is None else f", term {view.term}"
+    return Part(f" ★ {name} leads{term} ", look.pill(look.good), 0, f" ★ {name} leads ", 4)
+
+
+def elections(watched: WatchSummary, look: ThemeStyles) -> Part:
+    """Return the number of elections by cause, and the longest time without a leader."""
+    counts = {cause: count for cause, count in watched.elections.items() if count}
+    many = sum(counts.values())
+    causes = ", ".join(f"{count} {cause.text}" for cause, count in counts.items())
+    if not many:
+        return Part("no election seen", look.dim, 1)
+    words = f"{many} election{'s' * (many != 1)}"
+    return Part(
+        f"{words}: {causes} · longest without a leader {numbers.short_seconds(watched.longest_leaderless_s)}",
+        look.warn,
+        1,
+        words,
+    )
+
+
+def leadership(state: UiState, look: ThemeStyles) -> Part:
+    view = state.view
+    if view is None:
+        return Part("")
+    if view.leader is not None:
+        term = f", term {view.term}" if view.term is not None else ""
+        name = name_of(view.leader, state.names)
+        return Part(f"★ {name} leads{term}", look.strong, 1, f"★ {name}", 4)
+    reason = no_leader_reason(view, state)
+    return Part(f"no leader ({reason})", f"bold {look.alarm}", 1, "no leader", 4)
+
+
+def unlisted_leader_text(stranger: str, state: UiState) -> str:
+    name = short_names((*state.names, stranger))[stranger]
+    return f"leader {clean(name, 60)} is not among --nodes"
+
+
+def no_leader_reason(view: ClusterView, state: UiState) -> str:
+    """Return a text like ``term 9, no quorum: :6200 and :6300 unreachable``."""
+    if view.unconfigured_leader is not None:
+        return unlisted_leader_text(view.unconfigured_leader, state)
+    term = f"term {view.term}" if view.term is not None else "term unknown"
+    away = [node for node in view.nodes if node.state in UNREACHABLE_STATES]
+    membership = view.membership
+    if away and len(membership.voters) - membership.votes(node.node for node in away) < membership.quorum:
+        names = [name_of(node.node, state.names) for node in away]
+        listed = names[0] if len(names) == 1 else f"{', '.join(names[:-1])} and {names[-1]}"
+        return f"{term}, no quorum: {listed} unreachable"
+    elected = next((node for node in view.nodes if node.state is NodeState.ELECTED), None)
+    if elected is not None:
+        return f"{term}, {name_of(elected.node, state.names)} {STATE_TEXT[NodeState.ELECTED]}"
+    return f"{term}, electing"
+
+
+def activity(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
+    """Return the present activity, with a progress bar if its end is known, and the key that stops it."""
+    state = frame.state
+    if frame.closing_since is not None:
+        word = _PHASE_LABELS[state.phase] if state.phase is not Phase.IDLE else "stopping"
+        gone = numbers.short_seconds(frame.now - frame.closing_since)
+        return [
+            Part(f"quitting: {word} · {gone}", f"bold {look.warn}", 1, "quitting"),
+            Part(f"{shown_key('quit', state.keymap)} quits at once", look.dim, 4),
+        ]
+    row = state.rows.get(state.running_scenario or "")
+    if row is not None and row.started is not None and state.phase in (Phase.RUNNING, Phase.STOPPING):
+        return _run_progress(frame, look, width)
+    word = _PHASE_LABELS[state.phase]
+    if state.phase is Phase.DRILL and state.drill_rounds:
+        last = state.drill_rounds[-1]
+        word = f"{word}, round {min(last.number + 1, last.total)} of {last.total}"
+    if state.phase is Phase.DRILL and state.rate is not None:
+        word += f" at {numbers.format_target_rate(state.rate)}"
+    if state.phase in (Phase.IDLE, Phase.CLOSED):
+        return [Part(word, look.dim, 3)]
+    if state.phase is Phase.OFFLINE:
+        return [Part("offline", f"bold {look.alarm}", 1)]
+    parts = [Part(f"▸ {word}", f"bold {look.accent}", 1)]
+    progress = state.progress
+    if progress is not None and progress.total > 0:
+        unit = _WORK_UNITS.get(progress.activity, "")
+        parts.append(Part(numbers.bar(progress.done / progress.total, 16 if width >= 100 else 8), look.accent, 5))
+        done = f"{numbers.count(progress.done)}/{numbers.count(progress.total)} {unit}".rstrip()
+        parts.append(Part(done, look.text, 3))
+        if progress.rate > 0 and unit != "s":
+            parts.append(Part(f"{numbers.rate(progress.rate)}/s", look.text, 7))
+        if progress.left_s is not None:
+            parts.append(Part(f"{numbers.minutes(progress.left_s + 0.5)} left", look.text, 6))
+    else:
+        parts.append(Part(numbers.minutes(frame.now - state.phase_since), look.text, 6))
+        if state.phase_detail:
+            parts.append(Part(clean(state.phase_detail, 120), look.dim, 9))
+    parts += _next_scenario(state, look)
+    if not state.replayed:
+        does = "cancels" if state.deferred is not None and not state.deferred.after else "stops"
+        parts.append(Part(f"{shown_key('stop', state.keymap)} {does} it", look.dim, 8))
+    return parts
+
+
+def _next_scenario(state: UiState, look: ThemeStyles) -> list[Part]:
+    if not state.pending_scenarios:
+        return []
+    following = f"next: {clean(state.pending_scenarios[0], 40)}"
+    more = f" and {len(state.pending_scenarios) - 1} more" if len(state.pending_scenarios) > 1 else ""
+    return [Part(following + more, look.text, 4, following)]
+
+
+def _run_progress(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
+    state = frame.state
+    row = state.rows[state.running_scenario or ""]
+    assert row.started is not None
+    elapsed, planned = max(0.0, frame.now - row.started.at), row.started.duration_s
+    parts = [Part(f"▸ {row.scenario.name}", f"bold {look.accent}", 1)]
+    if position := state.batch.position(row.scenario.name):
+        parts.append(Part(position, look.accent, 2))
+    if elapsed < row.started.warmup_s:
+        parts.append(Part("warming up", look.warn, 3))
+        planned = row.started.warmup_s
+    else:
+        elapsed -= row.started.warmup_s
+    if planned:
+        elapsed = min(elapsed, planned)
+        parts.append(Part(numbers.bar(elapsed / planned, 16 if width >= 100 else 8), look.accent, 5))
+        parts.append(Part(f"{numbers.minutes(elapsed)}/{numbers.minutes(planned)}", look.text, 3))
+    else:
+        parts.append(Part(numbers.minutes(elapsed), look.text, 3))
+    if state.rate is not None:
+        parts.append(Part(numbers.format_target_rate(state.rate), look.text, 4))
+        if state.sample is not None and state.sample.not_started:
+            parts.append(Part(f"{numbers.count(state.sample.not_started)} waiting", f"bold {look.warn}", 4))
+    if state.phase is Phase.STOPPING:
+        flight = f", {state.sample.in_flight} in flight" if state.sample and state.sample.in_flight else ""
+        parts.append(Part(f"stopping{flight}", f"bold {look.warn}", 2, "stopping"))
+    parts += _next_scenario(state, look)
+    if row.started.step:
+        parts.append(Part(clean(row.started.step, 60), look.dim, 6))
+    if words := read_routing_text(row.started.reads):
+        parts.append(Part(words, look.dim, 6))
+    if row.started.runs > 1:
+        parts.append(Part(f"run {row.started.run} of {row.started.runs}", look.dim, 6))
+    return parts
+
+
+def generator(frame: Frame, look: ThemeStyles) -> list[Part]:
+    """Return the load generator's state: busy after one second over a limit, the bottleneck after longer."""
+    sample: SecondSample | None = frame.state.sample
+    limit = frame.state.limit
+    if limit is not None:
+        parts = [Part(f"generator ▲ limit for {limit.seconds} s", f"bold {look.warn}", 2, "generator ▲ limit", 4)]
+        parts.append(Part(clean(limit.reason, 120), look.warn, 7, _short_limit_reason(frame)))
+        if limit.advice:
+            parts.append(Part(f"try {clean(limit.advice, 80)}", f"bold {look.warn}", 8))
+        return parts
+    if sample is not None and exceeded_limit(sample, frame.state.generator) is not None:
+        return [Part("generator ● busy", look.warn, 4), Part(_short_limit_reason(frame), look.warn, 7)]
+    if frame.screen_lag_s >= SCREEN_LAG_LIMIT_S:
+        return [Part(f"generator ● ok, TUI lag {frame.screen_lag_s * 1000:.0f} ms", look.warn, 4)]
+    parts = [Part("load generator ● ok", look.good, 4, "generator ● ok", 7)]
+    cpu = _busiest_cpu(sample) if sample is not None else None
+    if cpu is not None:
+        parts.append(Part(f"cpu {numbers.per_cent(cpu)}", look.dim, 8))
+    lag = max(sample.hub_lag_s if sample is not None else frame.state.loop_lag_s, frame.screen_lag_s)
+    parts.append(Part(f"event-loop lag {lag * 1000:.1f} ms", look.dim, 9))
+    if sample is not None:
+        oldest = f", oldest {numbers.short_seconds(sample.oldest_in_flight_s)}" if sample.in_flight else ""
+        parts.append(Part(f"{numbers.count(sample.in_flight)} in flight{oldest}", look.dim, 10))
+    return parts
+
+
+def _busiest_cpu(sample: SecondSample) -> float:
+    """Return the CPU use of the busiest load thread or worker, as a share of one core."""
+    return max(sample.engine_cpu, *sample.worker_cpu.values(), 0.0)
+
+
+def _short_limit_reason(frame: Frame) -> str:
+    sample = frame.state.sample
+    if sample is None:
+        return ""
+    if exceeded_limit(sample, frame.state.generator) is GeneratorLimit.LAG:
+        return f"event-loop lag {sample.hub_lag_s * 1000:.0f} ms"
+    cpu = _busiest_cpu(sample)
+    return f"cpu {numbers.per_cent(cpu)}" if cpu > CPU_LIMIT else "no free core"
+
+
+def polling_interval(state: UiState, look: ThemeStyles) -> list[Part]:
+    mode = state.polling_mode
+    if mode is None:
+        return []
+    every = numbers.short_interval(mode.pace.polls_every(mode.alert))
+    if mode.alert:
+        return [Part(f"polling every {every}", look.warn, 7)]
+    return [Part(f"polling every {every}", look.dim, 11)]
+
+
+def replay_badge(mark: ReplayPosition, look: ThemeStyles) -> Part:
+    place = f"{numbers.minutes(mark.position_s)} of {numbers.minutes(mark.length_s)}"
+    speed = f"{mark.speed:g} ×"
+    glyph, word = ("■", "ended") if mark.ended else ("‖", f"paused, {speed}") if mark.paused else ("▶", speed)
+    return Part(f" {glyph} REPLAY {place} · {word} ", look.pill(look.accent), 0, f" {glyph} REPLAY {place} ", 4)
+
+
+def _nodes(count: int) -> str:
+    return "1 node" if count == 1 else f"{count} nodes"
+
+
+def cluster(state: UiState, look: ThemeStyles) -> list[Part]:
+    """Return the cluster, its data, and the settings of the next runs."""
+    config = state.config
+    if config is None:
+        return []
+    entry = clean(config.entry, 60)
+    parts = [Part(clean(config.system, 40), look.text, 2), Part(entry, look.text, 3, entry.removeprefix("http://"), 7)]
+    if config.insecure:
+        parts.append(Part("insecure: certificates not checked", look.alarm, 4, "insecure"))
+    of_ours = "demo cluster, fsync" if config.fsync else "demo cluster"
+    of_ours = of_ours if config.demo else _nodes(len(config.nodes))
+    parts.append(Part(of_ours, look.dim, 2, "demo", 7) if config.demo else Part(of_ours, look.dim, 7))
+    if config.rtt_ms:
+        parts.append(Part(f"RTT {config.rtt_ms} ms", look.warn, 1))
+    if timing := timing_text(config.election_timeout_ms, config.heartbeat_ms):
+        parts.append(
+            Part(timing, look.dim, 7, timing_text(config.election_timeout_ms, None).removeprefix("election "), 9)
+        )
+    if state.watched is not None:
+        return parts
+    tier, size = f"tier {config.tier}", numbers.size(config.payload_bytes)
+    keys = numbers.count(config.namespaces * config.keys_per_namespace)
+    parts.append(Part(f"{tier}: seeds {keys} keys · {size}", look.text, 5, f"{tier} · {size}", 8))
+    changed = []
+    if config.users is not None:
+        changed.append("1 user" if config.users == 1 else f"{config.users} users")
+    if config.rate_steps:
+        changed.append(f"{','.join(map(str, config.rate_steps))}/s")
+    elif config.rate is not None:
+        changed.append(numbers.format_target_rate(config.rate))
+    if config.user_steps:
+        changed.append(f"{','.join(map(str, config.user_steps))} users")
+    if config.payload_steps:
+        changed.append(",".join(numbers.size(size).replace(" ", "") for size in config.payload_steps))
+    if config.duration_s is not None:
+        changed.append(f"{config.duration_s:g} s")
+    if config.warmup_s:
+        changed.append(f"warm-up {config.warmup_s:g} s")
+    if config.repeat > 1:
+        changed.append(f"{config.repeat} runs")
+    if words := read_routing_text(config.reads):
+        changed.append(words)
+    if config.routing:
+        changed.append(f"routing {config.routing}")
+    if changed:
+        parts.append(Part(f"next runs: {', '.join(changed)}", look.warn, 4))
+    return parts

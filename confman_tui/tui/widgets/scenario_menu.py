@@ -1,0 +1,32 @@
+"""The menu of scenarios that the throughput graph shows before the first run."""
+
+from __future__ import annotations
+
+from confman_tui.tui.keys.table import describe_load, shown_key
+from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.text import fit
+
+_NAME_WIDTH, _COLUMNS = 16, 3
+
+
+def long_menu(state: UiState) -> str:
+    entries = [(row.scenario.key, row.scenario.name, describe_load(row.scenario)) for row in state.supported_rows]
+    lines = [f"{key}  {fit(name, _NAME_WIDTH):<{_NAME_WIDTH}}  {about}" for key, name, about in entries]
+    return _pad_to_block([*lines, "   ".join(f"{key}  {name}" for key, name in other_runs(state))])
+
+
+def other_runs(state: UiState) -> list[tuple[str, str]]:
+    """Return (key, name) of what can be run besides a single scenario."""
+    names = {"suite": "all defaults", "drill": "drill", "capacity": "capacity", "workload": "workload"}
+    return [(shown_key(action, state.keymap), name) for action, name in names.items()]
+
+
+def short_menu(state: UiState, start_keys: str) -> str:
+    cells = [f"{row.scenario.key} {fit(row.scenario.name, _NAME_WIDTH):<{_NAME_WIDTH}}" for row in state.supported_rows]
+    rows = [" ".join(cells[first : first + _COLUMNS]).rstrip() for first in range(0, len(cells), _COLUMNS)]
+    return f"{start_keys} start a scenario\n{_pad_to_block(rows)}"
+
+
+def _pad_to_block(lines: list[str]) -> str:
+    width = max(map(len, lines))
+    return "\n".join(line.ljust(width) for line in lines)
