@@ -180,7 +180,8 @@ class ClusterClient:
             return answer
         if answer.outcome.meaning is Meaning.FORBIDDEN and self.system.facts.has_namespaces:
             raise KeyReadOnlyError(
-                f"{answer.status} from {self._short_names.get(answer.node, answer.node)}: this key may not create or delete "
+                f"{answer.status} from {self._short_names.get(answer.node, answer.node)}: this key "
+                "may not create or delete "
                 "namespaces, which requires an admin key"
             )
         raise self._error_of(answer)

@@ -376,7 +376,8 @@ class Session:
         if not connection.system.facts.lists_keys:
             return "keys that begin with bench- stay on the cluster; remove them with the system's own tools"
         return (
-            f"{len(connection.dataset.namespaces)} namespaces bench-{connection.dataset.tier.name}-… stay on the cluster; "
+            f"{len(connection.dataset.namespaces)} namespaces "
+            f"bench-{connection.dataset.tier.name}-… stay on the cluster; "
             "`confman-tui clean` removes them"
         )
 

@@ -243,7 +243,8 @@ def _check_quorum(schedule: Schedule, nodes: int) -> None:
                 others = " and ".join(f"'{one}'" for one in standing[:-1])
                 together = f" together with {others}" if others else ""
                 raise ScheduleError(
-                    f"'{step}'{together} leaves no majority of {_format_node_count(nodes)} and is never undone: say for how "
+                    f"'{step}'{together} leaves no majority of {_format_node_count(nodes)} and is "
+                    "never undone: say for how "
                     "long, or add revive all"
                 )
 

@@ -26,7 +26,7 @@ _MAX_EVIDENCE_LINES = 6
 
 
 @dataclass(frozen=True, slots=True)
-class ElectionStep:
+class CardStep:
     """One observed step of an election."""
 
     word: str
@@ -35,11 +35,9 @@ class ElectionStep:
     """Seconds since the election's origin."""
 
 
-def observed_steps(election: Election) -> list[ElectionStep]:
+def observed_steps(election: Election) -> list[CardStep]:
     return [
-        ElectionStep(word, glyph, after)
-        for word, glyph, field in STEPS
-        if (after := getattr(election, field)) is not None
+        CardStep(word, glyph, after) for word, glyph, field in STEPS if (after := getattr(election, field)) is not None
     ]
 
 

@@ -112,7 +112,8 @@ def noise_lines(series: RunSeries) -> list[str]:
             apart = difference(values_of(one, measure), values_of(other, measure))
             if apart is not None and apart.within_noise and apart.noise is not None:
                 lines.append(
-                    f"{one.name}, {step_value_text(series.kind, before.value)} to {step_value_text(series.kind, after.value)}: "
+                    f"{one.name}, {step_value_text(series.kind, before.value)} to "
+                    f"{step_value_text(series.kind, after.value)}: "
                     f"{name} {apart.change * 100:+.1f} %, within the noise (± {apart.noise * 100:.1f} %)"
                 )
     return lines

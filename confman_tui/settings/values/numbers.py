@@ -41,7 +41,8 @@ def number(text: str, *, whole: bool = False) -> Decimal | None:
     if re.fullmatch(_PLAIN_NUMBER, text):
         if whole and re.fullmatch(r"(?a)[+-]?[1-9]\d{0,2}\.\d{3}", text):
             raise ValueError(
-                f"{quote_input(text)} can mean {text.replace('.', '')} or {_format_compact(text)}; write it without a point"
+                f"{quote_input(text)} can mean {text.replace('.', '')} or {_format_compact(text)}; "
+                "write it without a point"
             )
         return Decimal(text)
     if grouped := re.fullmatch(_GROUPED_NUMBER, text):
@@ -89,7 +90,8 @@ def per_second(low: float, high: float, example: str) -> Callable[[str], float]:
         value = number(amount) if unit in _PER_SECOND else None
         if value is None or not low <= value <= high:
             raise ValueError(
-                f"{quote_input(text)} must be a number of requests per second from {low:g} to {high:g}, such as {example}"
+                f"{quote_input(text)} must be a number of requests per second from {low:g} to "
+                f"{high:g}, such as {example}"
             )
         return float(value)
 

@@ -66,7 +66,8 @@ def namespace(text: str) -> str:
     name = tidy(text)
     if not re.fullmatch(r"(?a)/|/?\w[\w./:@=+-]{0,252}", name):
         raise ValueError(
-            f"{quote_input(text)} is not a valid namespace name: up to 253 letters, digits and the signs . / - _ : @ = +"
+            f"{quote_input(text)} is not a valid namespace name: up to 253 letters, digits and the "
+            "signs . / - _ : @ = +"
         )
     return name.removesuffix("/")
 

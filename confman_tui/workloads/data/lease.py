@@ -180,7 +180,8 @@ class Lease:
             paths = [one.path for one in await requests.run_on_leader(client.list_namespaces)]
             for name in case_collisions(paths, tier):
                 raise LeaseHeldError(
-                    f"the cluster has a namespace {printable_line(name)} of others, which it takes for {name.lower()}, since "
+                    f"the cluster has a namespace {printable_line(name)} of others, which it takes "
+                    f"for {name.lower()}, since "
                     "it ignores case: rename it, or use another tier"
                 )
         await self._check_no_other_claims(client, requests, tier)

@@ -115,7 +115,7 @@ class MasterSocket:
             connection, data = self._queue.get()
             if connection is None:
                 break
-            connection.taken(len(data))
+            connection.on_consumed(len(data))
             client_id = connection.client_id
             try:
                 if client_id is None:
