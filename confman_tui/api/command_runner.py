@@ -11,7 +11,7 @@ from typing import Any, cast
 from confman_tui import cli, headless
 from confman_tui.api.pipe_messages import CONNECT, CommandReply, CommandRequest, FlagValues
 from confman_tui.core import errors
-from confman_tui.demo.processes.cluster import ProcessCluster
+from confman_tui.demo.processes.node_processes import ProcessCluster
 from confman_tui.faults.control import DemoControl
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.printed_summary import CommandOutput

@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, ClusterError
-from confman_tui.demo.processes.cluster import ProcessCluster
+from confman_tui.demo.processes.node_processes import ProcessCluster
 from confman_tui.systems import CONFMAN
 
 READY_TIMEOUT_S = 15.0

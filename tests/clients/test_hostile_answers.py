@@ -71,7 +71,7 @@ async def test_a_body_without_an_end_is_left_unread(ask):
 
 @pytest.mark.parametrize("ask", LISTS.values(), ids=LISTS)
 async def test_a_list_without_an_end_is_given_up(ask, monkeypatch):
-    for name in ("LIST_BYTES", "KEPT_LIST_BYTES"):
+    for name in ("MAX_STREAMED_LIST_BYTES", "MAX_BUFFERED_BYTES"):
         monkeypatch.setattr(bounds, name, 4 << 20)
     item = json.dumps({"ns": "n", "path": "n", "key": "k", "value": "x" * 60_000}).encode()
     async with (

@@ -5,8 +5,8 @@ from contextlib import asynccontextmanager
 import pytest
 from pysyncobj.node import Node
 
-from confman_tui.demo.raft.model import RaftSettings, WriteResult
 from confman_tui.demo.raft.node import RaftNode
+from confman_tui.demo.raft.values import RaftSettings, WriteResult
 from confman_tui.demo.storage import disk
 from confman_tui.demo.storage.journal import NodeJournal
 from confman_tui.demo.storage.snapshot import Snapshots

@@ -101,7 +101,7 @@ def test_foreground_says_how_to_use_it_and_ends_in_order(tmp_path, number):
     assert "--nodes http://127.0.0.1:" in text
     nodes, removers = (
         [child for child in psutil.Process(program.pid).children() if f"confman_tui.demo.{module}" in child.cmdline()]
-        for module in ("node", "remover")
+        for module in ("node", "processes.remover")
     )
     assert len(nodes) == len(removers) == 1
     program.send_signal(number)

@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 
 from confman_tui.demo.raft.links import Links
-from confman_tui.demo.raft.model import RaftSettings
 from confman_tui.demo.raft.node import RaftNode
 from confman_tui.demo.raft.pysyncobj_hacks import clock
+from confman_tui.demo.raft.values import RaftSettings
 from confman_tui.demo.storage.store import Store
 from tests.support.waiting import until
 

@@ -215,7 +215,7 @@ def test_one_that_started_the_program():
         "import socket, subprocess, sys\n"
         "server = socket.create_server(('127.0.0.1', 0))\n"
         "node = f'http://127.0.0.1:{server.getsockname()[1]}'\n"
-        "inner = 'import sys; from confman_tui.faults.external_nodes import UsersNodes as C; '\n"
+        "inner = 'import sys; from confman_tui.faults.external_nodes import ExternalNodes as C; '\n"
         "inner += 'C().kill(sys.argv[1])'\n"
         "done = subprocess.run([sys.executable, '-c', inner, node], capture_output=True, text=True)\n"
         "print(done.stderr[-300:])\n"

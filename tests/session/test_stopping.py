@@ -74,7 +74,7 @@ async def interrupted_in(session, work, there):
         async with asyncio.timeout(DEADLINE_S):
             await task
     finally:
-        task.cancel_wait()
+        task.cancel()
         async with asyncio.timeout(DEADLINE_S):
             await session.close()
 

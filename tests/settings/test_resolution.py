@@ -164,6 +164,7 @@ _TEXTS = {
 
 _AS_THE_DEFAULT = {
     "watch_s",
+    "compare_data",
     "command",
     "words",
     "since",

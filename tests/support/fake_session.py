@@ -86,7 +86,7 @@ class FakeSession:
         self.screen_lag_s = seconds
 
     def confirm_seeding(self, volume: Volume) -> None:
-        self.calls.append(("seed_after_all", volume))
+        self.calls.append(("confirm_seeding", volume))
 
     def remove_leftovers(self) -> None:
         self.calls.append(("remove_leftovers",))

@@ -54,7 +54,7 @@ async def settled(app: App[Any]) -> None:
     while app._running:
         due = [screen for screen in app.screen_stack if unpainted(screen, left.get(screen, set()))]
         # a pending drawing or a new size, for which a timer of some milliseconds runs
-        waits = getattr(app, "_draw_waits", False) or app._resize_event is not None
+        waits = getattr(app, "_draw_scheduled", False) or app._resize_event is not None
         if not due and not waits:
             return
         assert time.monotonic() < end, f"not at rest after {DEADLINE_S} s"

@@ -84,7 +84,7 @@ class SimulatedHost:
         self.events: list[Event] = []
         self.most_down = 0
         self.open_window = None
-        self.observer = SimpleNamespace(sign=lambda reason: None, watch_return=lambda node: None)
+        self.observer = SimpleNamespace(poll_faster=lambda reason: None, track_recovery=lambda node: None)
         injector = FaultInjector(self.log, cast(Any, self), means, clock=self.now)
         self.tracker = FaultTracker(cast(Any, self), injector, self.returns, self.events.append)
         self.steps = 0

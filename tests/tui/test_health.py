@@ -55,7 +55,7 @@ async def test_header_cards_and_dialog_show_an_alarm(tmp_path):
 @pytest.mark.heavy
 @pytest.mark.parametrize("watches", [False, True])
 async def test_the_members_dialog_asks_for_data_hashes_and_shows_the_result(tmp_path, watches):
-    async with open_screen(tmp_path, watches=watches) as board:
+    async with open_screen(tmp_path, read_only=watches) as board:
         *_, latest = assessed(board.clock.now)
         await board.emit(replace(latest, health=replace(latest.health, data_comparison="the hashes differ")))
         await board.press("m")
@@ -68,7 +68,7 @@ async def test_the_members_dialog_asks_for_data_hashes_and_shows_the_result(tmp_
 @pytest.mark.heavy
 @pytest.mark.parametrize(("size", "pages"), [((80, 24), 2), ((120, 40), 1)])
 async def test_a_watch_has_the_member_table_and_four_graphs(tmp_path, size, pages):
-    async with open_screen(tmp_path, size, watches=True) as board:
+    async with open_screen(tmp_path, size, read_only=True) as board:
         await board.emit(*assessed(board.clock.now))
         seen = ""
         for _ in range(pages):

@@ -149,10 +149,10 @@ async def test_much_data_is_seeded_only_after_a_yes(tmp_path):
         for key in ("n", "y"):
             await board.emit(ConfirmationNeeded(volume, board.clock.now))
             assert "This writes 10,000 keys of 1 MB, 9.8 GB on each node." in board.text()
-            assert board.asked("seed_after_all") == []
+            assert board.asked("confirm_seeding") == []
             await board.press(key)
             assert board.at_home()
-        assert board.asked("seed_after_all") == [("seed_after_all", volume)]
+        assert board.asked("confirm_seeding") == [("confirm_seeding", volume)]
 
 
 @pytest.mark.heavy

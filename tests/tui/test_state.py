@@ -159,7 +159,7 @@ def test_the_log_is_bounded_and_can_be_narrowed():
     for number in range(MAX_LINES + 100):
         apply(state, NoticeGiven(Level.INFO, f"notice {number}", T + 61), T + 61)
     assert len(state.log.lines) == MAX_LINES
-    assert state.log.total > MAX_LINES
+    assert state.log.revision > MAX_LINES
 
 
 def test_leftovers_removed_are_leftovers_no_more():

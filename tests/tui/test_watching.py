@@ -11,7 +11,7 @@ from tests.support.screen_story import NODES
 
 
 async def test_it_says_who_leads_and_why_keys_do_nothing(tmp_path):
-    async with open_screen(tmp_path, watches=True) as board:
+    async with open_screen(tmp_path, read_only=True) as board:
         assert ":6100 leads, term 6" in board.lines()[1]
         for action in ACTIONS:
             if action.section in ("Load", "Elections"):
@@ -26,7 +26,7 @@ async def test_it_says_who_leads_and_why_keys_do_nothing(tmp_path):
 
 
 async def test_back_goes_to_the_chosen_event_of_another_day(tmp_path):
-    async with open_screen(tmp_path, watches=True) as board:
+    async with open_screen(tmp_path, read_only=True) as board:
         lost = board.clock.now
         await board.emit(FactObserved(Fact(FactKind.STALE_LEADER, lost, NODES[1], 5)))
         board.clock.now = lost + 2 * 86_400

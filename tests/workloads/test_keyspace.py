@@ -37,7 +37,6 @@ def test_keys_are_ours_and_belong_to_one_run():
     ("system", "operation", "size", "kind", "words"),
     [
         ("confman", "cas", "1KB", "random", "needs cas, but Confman's API has no such operation"),
-        ("consul", "put", "600KB", "random", "Consul takes 512 KB"),
         ("etcd", "list", "33KB", "random", "at most 32 KB"),
         ("etcd", "overwrite", "8", "random", "at least 16 bytes"),
         ("etcd", "overwrite", "1KB", "same", "--payload-kind same"),

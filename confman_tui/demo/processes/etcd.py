@@ -9,9 +9,9 @@ from typing import Literal
 
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.errors import UsageError
-from confman_tui.demo.processes.cluster import NodeProcess, ProcessCluster
 from confman_tui.demo.processes.data_folder import DataFolder
 from confman_tui.demo.processes.etcd_links import EtcdLinks
+from confman_tui.demo.processes.node_processes import NodeProcess, ProcessCluster
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.systems import ETCD
 

@@ -10,8 +10,8 @@ from typing import Literal
 
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.demo.node_contract import Heal, Impair, Isolate, NodeCommand, NodeOptions, Partition
-from confman_tui.demo.processes.cluster import NodeProcess, ProcessCluster
 from confman_tui.demo.processes.data_folder import DataFolder
+from confman_tui.demo.processes.node_processes import NodeProcess, ProcessCluster
 from confman_tui.faults.control import FaultRefusedError
 
 COMPACT_AFTER = 10_000

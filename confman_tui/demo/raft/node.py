@@ -26,12 +26,12 @@ from confman_tui.demo.raft.heartbeats import ROUND_FIELD, HeartbeatRounds
 from confman_tui.demo.raft.links import Links
 from confman_tui.demo.raft.log_matching import Message
 from confman_tui.demo.raft.metrics import RaftMetrics
-from confman_tui.demo.raft.model import LogGapError, RaftSettings, RaftStatus, WriteResult
 from confman_tui.demo.raft.pending_writes import CommitCallback, PendingWrites
 from confman_tui.demo.raft.prevote import PreVote
 from confman_tui.demo.raft.pysyncobj_hacks import SyncObjInternals, clock
 from confman_tui.demo.raft.read_barrier import ReadBarrier
 from confman_tui.demo.raft.replication import Replicator
+from confman_tui.demo.raft.values import LogGapError, RaftSettings, RaftStatus, WriteResult
 from confman_tui.demo.storage.journal import JOURNAL
 from confman_tui.demo.storage.startup import SNAPSHOT, open_storage
 from confman_tui.demo.storage.store import Store

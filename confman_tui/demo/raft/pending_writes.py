@@ -7,8 +7,8 @@ from collections.abc import Callable
 
 from pysyncobj import FAIL_REASON
 
-from confman_tui.demo.raft.model import WriteResult
 from confman_tui.demo.raft.read_barrier import RPC_TIMEOUT_S
+from confman_tui.demo.raft.values import WriteResult
 
 CommitCallback = Callable[[bool | None, int], None]
 """PySyncObj's callback, called with the command's result and a FAIL_REASON."""

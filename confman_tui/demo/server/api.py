@@ -9,8 +9,8 @@ from urllib.parse import parse_qs
 from starlette.routing import Route, Router
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from confman_tui.demo.raft.model import WriteResult
 from confman_tui.demo.raft.node import RaftNode
+from confman_tui.demo.raft.values import WriteResult
 from confman_tui.demo.server import body, dotnet, responses
 from confman_tui.demo.server.resource import AsgiRequest, Resource
 from confman_tui.demo.server.responses import AsgiResponse, StreamedList

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Mapping
 
 from starlette.types import Receive, Scope, Send
 
-from confman_tui.demo.raft.model import LogGapError
+from confman_tui.demo.raft.values import LogGapError
 from confman_tui.demo.server import responses
 from confman_tui.demo.server.responses import AsgiResponse, StreamedList
 

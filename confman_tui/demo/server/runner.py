@@ -35,8 +35,8 @@ from confman_tui.demo.node_contract import (
     NodeOptions,
     Partition,
 )
-from confman_tui.demo.raft.model import RaftSettings
 from confman_tui.demo.raft.node import RaftNode
+from confman_tui.demo.raft.values import RaftSettings
 from confman_tui.demo.server.api import application
 from confman_tui.demo.storage.disk import DamagedError
 from confman_tui.demo.storage.store import Store

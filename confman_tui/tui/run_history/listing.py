@@ -26,7 +26,7 @@ class RunMarker(StrEnum):
     DOUBTFUL = "▲"
     """Passed with warnings, or inconclusive."""
     STOPPED = "■"
-    OVER_LIMIT = "↑"
+    OVER_LIMIT = "≥"
     """A trial of a capacity search whose rate was too high."""
     PART = "◌"
     """Incomplete: still in progress, or the program was killed."""

@@ -41,7 +41,7 @@ from confman_tui.tui.state.rows import DRILL, Row
 from confman_tui.tui.state.ui_state import UiState, initial_state
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.graphs.graph import LatencyGraph, ThroughputGraph
-from confman_tui.tui.widgets.graphs.streams import LeaseGraph, WatchGraph
+from confman_tui.tui.widgets.graphs.stream_graphs import LeaseGraph, WatchGraph
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 
 MAX_ELECTION_CARDS = 20

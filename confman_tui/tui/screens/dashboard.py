@@ -37,7 +37,7 @@ from confman_tui.tui.widgets.cards import NodeCards
 from confman_tui.tui.widgets.elections_pane import ElectionsPane
 from confman_tui.tui.widgets.graphs.graph import HeartbeatGraph, LatencyGraph, ThroughputGraph, TimeGraph, VitalGraph
 from confman_tui.tui.widgets.graphs.live_histogram import LiveHistogram
-from confman_tui.tui.widgets.graphs.streams import LeaseGraph, WatchGraph
+from confman_tui.tui.widgets.graphs.stream_graphs import LeaseGraph, WatchGraph
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 from confman_tui.tui.widgets.header import Header
 from confman_tui.tui.widgets.keybar import KeyBar

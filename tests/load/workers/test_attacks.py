@@ -322,7 +322,7 @@ def mutated(mutation, fake, url):
         {"type": "WritesReported", "run": run, "started": [now()], "ended": []},
         {"type": "Pulse", "run": run, "users": 1, "in_flight": 1, "oldest_s": 0.1},
         {"type": "Drained", "run": run, "ended": now(), "requests": 0, "reported": 0},
-        {"type": "ClockAsked", "at": 1.0},
+        {"type": "ClockRequest", "at": 1.0},
     ]
     if which < len(valid):
         message = dict(valid[which])

@@ -82,7 +82,7 @@ _KEYS = {
         "node since until to_candidate to_leader to_follower pre_votes heartbeats appends applies flushes "
         "deleted_bytes restarts slow_applies pending"
     ),
-    "node_metrics.heartbeats": "count total_ms slowest_over_ms slowest_at_most_ms mean_ms",
+    "node_metrics.heartbeats": "count total_ms slowest_over_ms slowest_at_most_ms mean_ms p99_ms",
     "returns": (
         "node at fault by away_s answers_s follows_s caught_up_s uncertainty_s dip_s dip_share writes_missed "
         "writes_failed election_s new_leader over"

@@ -127,7 +127,7 @@ def test_a_kill_keeps_both_the_earlier_file_and_the_rows_so_far(tmp_path):
         "import os, signal, sys; from pathlib import Path; from tests.support import result_samples\n"
         "from confman_tui.results.files.timeline_csv import TimelineWriter\n"
         "writer = TimelineWriter(Path(sys.argv[1]), result_samples.NODES)\n"
-        "for second in range(3): writer.row(result_samples.sample(second))\n"
+        "for second in range(3): writer.append_row(result_samples.sample(second))\n"
         "os.kill(os.getpid(), signal.SIGKILL)"
     )
     root = Path(__file__).parents[3]

@@ -75,7 +75,7 @@ def test_without_events_all_is_known_to_the_second(minute):
 def test_a_day_is_drawn_in_few_points(minute):
     rows = minute.rows
     start = rows[0].at
-    day = tuple(replace(rows[index % 60], start=start + index).lasting(1.0) for index in range(20_000))
+    day = tuple(replace(rows[index % 60], start=start + index).with_duration(1.0) for index in range(20_000))
     story = time_chart_data(Timeline(day), RunTimeline(), (), ())
     assert story is not None
     assert len(story.rows) <= MAX_ROWS_DRAWN
@@ -88,8 +88,8 @@ def test_no_line_leads_over_a_second_without_success_or_a_long_one(minute):
     """As on the screen: at the edge of such a second the line is level or falls straight down."""
     rows = list(minute.rows[:6])
     rows[2] = replace(rows[2], ok=0, writes_ok=0, p50_us=None, p95_us=None, p99_us=None, max_us=None)
-    rows[4] = rows[4].lasting(4.0)
-    rows[5] = replace(rows[5], start=rows[4].end).lasting(1.0)
+    rows[4] = rows[4].with_duration(4.0)
+    rows[5] = replace(rows[5], start=rows[4].end).with_duration(1.0)
     story = time_chart_data(Timeline(tuple(rows)), RunTimeline(), (), ())
     assert story is not None
     at = [(round(point[0], 1), point[1]) for point in throughput(story).lines[0].points if point is not None]

@@ -110,9 +110,9 @@ def test_the_clock_has_no_other_speeds():
     assert clock.speed == SPEEDS[0] == 0.25
 
 
-_QUIET = {"start", "note_screen_lag", "preview_fault", "preview_drill", "quit", "leave_behind", "join"}
+_QUIET = {"start", "report_tui_lag", "preview_fault", "preview_drill", "quit", "leftover_data_text", "join"}
 _ARGUMENTS: dict[str, tuple[Any, ...]] = {
-    "seed_after_all": (Volume(1, 1),),
+    "confirm_seeding": (Volume(1, 1),),
     "run_scenarios": (["write-10u"],),
     "choose_tier": ("large",),
     "override": (1, 2.0),

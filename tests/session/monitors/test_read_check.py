@@ -34,7 +34,7 @@ class Registers:
     def __init__(self):
         self.run_ids: list[str] = []
         self.stopped = 0
-        self.book = HistoryRecorder()
+        self.recorder = HistoryRecorder()
         self.view = ClusterView(1.0, (NodeView(A, NodeState.LEADER), NodeView(B, NodeState.NOT_READY)), A, 1)
         self.register_listeners = []
 
@@ -63,7 +63,7 @@ def check_of(flags, faults=()):
 
 
 async def verdict_of(check, registers):
-    return check_reads(RunHistory(registers.book.take_log(), check._faults()))[0] if await check.stop() else None
+    return check_reads(RunHistory(registers.recorder.take_log(), check._faults()))[0] if await check.stop() else None
 
 
 def write(value, start):

@@ -116,7 +116,7 @@ def test_wrong_input_is_named(tmp_path, capsys):
     kept(tmp_path, 1)
     where = ["--output-dir", str(tmp_path)]
     cases = {
-        ("export",): "export names no run: give it the id of one, or latest",
+        ("export",): "export names no run: give it an ID, latest or a directory",
         ("export", run, run): "export takes one run, not 2",
         ("export", "nonsense"): "no run in",
         ("export", "latest"): "holds no events.ndjson.gz",

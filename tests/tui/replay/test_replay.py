@@ -236,7 +236,7 @@ def visible(picture):
             state.last_fault,
             state.ended,
         ),
-        *(rows, list(state.log.lines), state.log.total, state.events, state.exit_code, picture.window.fitted_run),
+        *(rows, list(state.log.lines), state.log.revision, state.events, state.exit_code, picture.window.fitted_run),
         *(
             history.samples(START, end),
             history.acks_per_cell(START, 0.5, 200),

@@ -149,7 +149,7 @@ async def test_an_unreadable_claim_is_respected(demo, tmp_path):
 
 async def test_of_two_that_begin_at_once_at_most_one_stays(demo, tmp_path, monkeypatch):
     """As from two machines: each with a lock folder of its own, and none of the claims of a process here."""
-    monkeypatch.setattr(Owner, "gone", property(lambda owner: False))
+    monkeypatch.setattr(Owner, "has_exited", property(lambda owner: False))
     monkeypatch.setattr(Owner, "is_this", property(lambda owner: False))
     async with watched_client(demo.urls) as (client, watch):
         kept = 0
@@ -174,12 +174,12 @@ async def test_of_two_that_begin_at_once_at_most_one_stays(demo, tmp_path, monke
 
 
 async def test_a_lease_is_given_back_here_even_when_the_cluster_is_gone(demo, tmp_path, monkeypatch):
-    monkeypatch.setattr(lease_module, "_RELEASE_PATIENCE_S", 0.1)
+    monkeypatch.setattr(lease_module, "_RELEASE_RETRY_FOR_S", 0.1)
     async with watched_client(demo.urls) as (client, watch):
         mine = await Lease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
         assert not await mine.release(client, lambda: None)
         assert locks(tmp_path) == []
-        mine.forget()
+        mine.release_local_lock()
         leader = watch.leader()
         assert leader is not None
         await client.delete_namespace(leader, owner_namespace("small"))
@@ -187,17 +187,17 @@ async def test_a_lease_is_given_back_here_even_when_the_cluster_is_gone(demo, tm
 
 def test_an_owner_is_known_by_its_process_and_not_by_its_pid_alone():
     me = Owner.this_program()
-    assert me.here
-    assert me.is_this
-    assert not me.gone
+    assert me.on_this_machine
+    assert me.is_this_program
+    assert not me.has_exited
     assert Owner.parse(json.dumps(asdict(me))) == me
-    assert replace(me, started=me.started - 1000).gone
-    assert not replace(me, started=me.started - 1000).is_this
+    assert replace(me, started=me.started - 1000).has_exited
+    assert not replace(me, started=me.started - 1000).is_this_program
     free = next(pid for pid in range(2**22 - 1, 0, -1) if not psutil.pid_exists(pid))
-    assert replace(me, pid=free).gone
-    assert replace(me, pid=-1).gone
+    assert replace(me, pid=free).has_exited
+    assert replace(me, pid=-1).has_exited
     far = replace(me, host="far-away", pid=free)
-    assert not far.gone
+    assert not far.has_exited
     assert str(os.getpid()) in str(me)
 
 
@@ -215,4 +215,4 @@ def test_an_owner_of_any_values_can_be_shown(item):
     owner = Owner.parse(json.dumps(item))
     if owner is not None:
         assert str(owner).isprintable()
-        assert isinstance(owner.gone, bool)
+        assert isinstance(owner.has_exited, bool)

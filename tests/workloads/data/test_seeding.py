@@ -141,13 +141,15 @@ async def test_seeding_can_be_stopped_and_returns_the_written_keys(demo, go_on):
                 stop.set()
 
         keys = await seeding.seed(client, watch.leader, tier, 64, stop_soon, stop)
-        assert 20 <= len(keys) < 20 + seeding.SMALL_AT_ONCE
+        assert 20 <= len(keys) < 20 + seeding.SMALL_REQUEST_CONCURRENCY
         leader = watch.leader()
         assert leader is not None
         names = namespaces_of(tier)
         found = set(await contents(client, leader, names))
         assert set(keys) <= found
-        assert len(found) < len(keys) + seeding.SMALL_AT_ONCE, "more than what was in progress when it was cut off"
+        assert len(found) < len(keys) + seeding.SMALL_REQUEST_CONCURRENCY, (
+            "more than what was in progress when it was cut off"
+        )
         await removal.remove(client, watch.leader, names, ignore, go_on)
         stop.set()
         await removal.remove(client, watch.leader, names, ignore, stop)
@@ -205,9 +207,9 @@ async def test_without_a_leader_patience_ends_with_a_sentence_and_a_stop_ends_it
         raise AssertionError(node)
 
     with pytest.raises(ClusterError, match="no leader is known"):
-        await LeaderRequests(lambda: None, patience_s=0.1).do(never)
+        await LeaderRequests(lambda: None, stall_timeout_s=0.1).run_on_leader(never)
     stop = asyncio.Event()
-    waiting = asyncio.create_task(LeaderRequests(lambda: None, stop).do(never))
+    waiting = asyncio.create_task(LeaderRequests(lambda: None, stop).run_on_leader(never))
     await asyncio.sleep(0)
     stop.set()
     with pytest.raises(StoppedError):
@@ -225,7 +227,7 @@ async def test_a_request_to_a_lost_leader_is_given_up_for_the_next_one():
             await asyncio.Event().wait()
         return node
 
-    assert await asyncio.wait_for(LeaderRequests(lambda: leader).do(ask), DEADLINE_S) == "new"
+    assert await asyncio.wait_for(LeaderRequests(lambda: leader).run_on_leader(ask), DEADLINE_S) == "new"
     assert asked == ["old", "new"]
 
 
@@ -244,10 +246,10 @@ async def test_work_is_bounded_and_its_first_error_ends_it():
             running -= 1
 
     done: list[int] = []
-    await LeaderRequests(lambda: None).each(range(20), lambda item: _append(done, item), 3)
+    await LeaderRequests(lambda: None).for_each(range(20), lambda item: _append(done, item), 3)
     assert sorted(done) == list(range(20))
     with pytest.raises(ClusterError, match="fifty"):
-        await LeaderRequests(lambda: None).each(range(10_000), work, 4)
+        await LeaderRequests(lambda: None).for_each(range(10_000), work, 4)
     assert most == 4
     assert running == 0
 
@@ -310,7 +312,7 @@ async def test_a_slow_leader_that_is_not_known_for_a_moment_is_waited_for():
         leader = "slow"
         return node
 
-    assert await LeaderRequests(lambda: leader).do(ask) == "slow"
+    assert await LeaderRequests(lambda: leader).run_on_leader(ask) == "slow"
     assert asked == ["slow"]
 
 
@@ -320,7 +322,7 @@ async def test_a_leader_that_stays_unknown_is_given_up_when_the_time_is_over():
 
     known = iter(["silent"])
     with pytest.raises(ClusterError, match="the leader was lost with a request in progress"):
-        await LeaderRequests(lambda: next(known, None), patience_s=0.2).do(ask)
+        await LeaderRequests(lambda: next(known, None), stall_timeout_s=0.2).run_on_leader(ask)
 
 
 @pytest.mark.parametrize(("seconds", "most"), [(0.1, 64), (2.0, 4)])
@@ -334,7 +336,7 @@ def test_only_a_cluster_that_answers_briskly_gets_many_requests_at_once(seconds,
         running.remove(item)
 
     async def main():
-        await LeaderRequests(lambda: None).each(range(200), work, 64)
+        await LeaderRequests(lambda: None).for_each(range(200), work, 64)
 
     run_stepped(main())
     assert (len(counts), max(counts)) == (200, most)
