@@ -397,7 +397,7 @@ tui.terminal: drop_misleading>tui.terminal.capabilities.drop_misleading_variable
 tui.textual_hacks: OwnCells>DirectCellsWidget PatientParser>PasteTimeoutParser EnduringDriver>HangupSafeDriver
 tui.updates > tui.state.updates: asked>queue_scenarios
 tui.widgets.change > tui.widgets.throughput_change: change_words>format_change
-tui.widgets.graph > tui.widgets.graphs.graph
+tui.widgets.graph > tui.widgets.graphs.graph: Graph>GraphWidget
 tui.widgets.graph_base > tui.widgets.graphs.base
 tui.widgets.keybar: packed>pack_rows
 tui.widgets.live_histogram > tui.widgets.graphs.live_histogram

@@ -19,7 +19,7 @@ def test_each_step_of_an_election_in_progress_is_reported():
     events: list[Event] = []
     book = SimpleNamespace(stream=WriteStream(), slow=())
     monitor = SimpleNamespace(
-        nodes=NODES, book=book, metrics=MetricsHistory(), facts=CONFMAN.facts, register_listeners=[]
+        nodes=NODES, recorder=book, metrics=MetricsHistory(), facts=CONFMAN.facts, register_listeners=[]
     )
     injector = cast(Any, SimpleNamespace(log=FaultLog(view_of(NODES, NODES))))
     tracker = IncidentTracker(cast(Any, monitor), injector, events.append, lambda: 100.0)

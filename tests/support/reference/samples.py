@@ -198,7 +198,7 @@ def _watch() -> Samples:
     watched = WatchSummary()
     watched.health.add(health)
     session = SimpleNamespace(
-        watched=watched, clock=lambda: START, asked=int, verdict=verdict_from_reasons([full(ExitReason)])
+        watched=watched, clock=lambda: START, requests_sent=int, verdict=verdict_from_reasons([full(ExitReason)])
     )
     news = (
         events.PhaseChanged(events.Phase.FINDING, START, NODES[0]),

@@ -29,7 +29,7 @@ class Board(App[None]):
 
     CSS_PATH = STYLES / "dashboard.tcss"
     CSS = """
-    ClusterTimeline, Graph { border: round $primary; }
+    ClusterTimeline, GraphWidget { border: round $primary; }
     .hidden { display: none; }
     """
 

@@ -26,7 +26,7 @@ Build = Callable[[int, int], GraphSpec | None]
 _keys = count(1)
 
 
-class Graph(PictureWidget):
+class GraphWidget(PictureWidget):
     """One graph, drawn by the renderer process: Textual has no plots, and drawing here would delay the load."""
 
     TITLE: ClassVar[str] = ""
@@ -113,7 +113,7 @@ def _with_emphasis(role: str) -> str:
     return f"{role} bold" if role.startswith("term") or role == "p99" else role
 
 
-class TimeGraph(Graph):
+class TimeGraph(GraphWidget):
     """A graph on the dashboard's time axis. Pass the result of `builder_for` to `show`."""
 
     PLOT: ClassVar[type[TimePlot]]
@@ -218,7 +218,7 @@ class VitalGraph(TimeGraph):
         return self.vital.title + super().title
 
 
-class ResultGraph(Graph):
+class ResultGraph(GraphWidget):
     """Shows a graph from the reports' graph model."""
 
     _graph: model.Graph | None = None
