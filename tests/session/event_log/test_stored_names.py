@@ -1,0 +1,36 @@
+"""Class and field names of events are stored in ``events.ndjson.gz``, so renaming one would break saved runs."""
+
+from pathlib import Path
+
+from msgspec import inspect
+
+from confman_tui.session.event_log.event_codec import EVENT_TYPES
+
+PINNED = Path(__file__).parents[2] / "data/stored/event-fields.txt"
+
+
+def stored_fields():
+    """Map the path of each object in an event, such as ``SampleRecorded.sample``, to the names of its fields."""
+    found = {}
+
+    def visit(path, kind, above=()):
+        if hasattr(kind, "fields"):
+            if kind.cls not in above:
+                found.setdefault(path, set()).update(field.encode_name for field in kind.fields)
+                for field in kind.fields:
+                    visit(f"{path}.{field.encode_name}", field.type, (*above, kind.cls))
+            return
+        nested = [getattr(kind, name, None) for name in ("item_type", "value_type")]
+        for part in (*filter(None, nested), *getattr(kind, "types", ()), *getattr(kind, "item_types", ())):
+            visit(path, part, above)
+
+    for name, event in EVENT_TYPES.items():
+        visit(name, inspect.type_info(event))
+    return found
+
+
+def test_every_released_event_keeps_its_class_and_field_names():
+    present = stored_fields()
+    rows = [line.split() for line in PINNED.read_text().splitlines()]
+    assert len(rows) > 100
+    assert [f"{path}.{name}" for path, *names in rows for name in names if name not in present.get(path, ())] == []
