@@ -67,60 +67,86 @@ class _OldMembersLoader(SourceFileLoader):
 
 # A row is "old.module > new.module: OldName>NewName old_name>other.module.new_name"; indented lines continue it.
 _TABLE = """
+__main__: FOR_OTHERS>core.environment.FOREIGN_PREFIXES ONE_LINE>core.environment.SINGLE_LINE_PREFIXES
 checks.counters: count_in>parse_count
 checks.durability.finding: broken_words>violations_text
 checks.durability.late > checks.durability.late_phantoms: LateReading>LatePhantomResult LateWrites>RefusedWrites
-checks.durability.node_reader: Reader>EntryReader
+checks.durability.node_reader: Reader>EntryReader LISTING_BYTES>MAX_LISTING_BYTES REPORT_EVERY>KEYS_PER_PROGRESS_REPORT
+  PAUSES_S>RETRY_DELAYS_S
 checks.durability.rules: Demand>KeyExpectation demand>expectation_of Fate>WriteFate fate_of>write_fate
-checks.durability.slices: paced>cooperatively choose>sample_writes
+  BROKEN_KEPT>MAX_LISTED_KEYS
+checks.durability.slices: paced>cooperatively choose>sample_writes SLICE_KEYS>MAX_SLICE_KEYS CHUNK>ITEMS_PER_YIELD
 checks.durability.verification: Standing>CatchUpStatus
 checks.fault_context: after_fault>after_fault_text
 checks.leases: Ending>LeaseLoss
+checks.reads.availability: Stretch>Period
 checks.reads.evidence: unexplained>violation_evidence
-checks.reads.finding: age_words>format_age stale_words>format_stale_read
-checks.reads.judgement > checks.reads.analysis: Promise>ReadGuarantee judge>analyse_reads
-checks.stuck_writes > checks.stalled_writes: StuckWrites>StalledWriteCounter
+checks.reads.finding: age_words>format_age stale_words>format_stale_read MOST_READS>MAX_CHECKED_READS
+checks.reads.judgement > checks.reads.analysis: Promise>ReadGuarantee judge>analyse_reads LEAST_READS>MIN_READS
+  MOST_LISTED>MAX_LISTED_READS
+checks.stuck_writes > checks.stalled_writes: StuckWrites>StalledWriteCounter STUCK_S>STALL_THRESHOLD_S
+clients.addresses: DEFAULT_ENTRY>DEFAULT_ENDPOINT
 clients.answers > clients.responses: Answer>NodeResponse not_confman>unknown_system_error
   redirected_again>redirected_again_error redirected_away>redirected_away_error
 clients.api > clients.errors: NotConfmanError>UnknownSystemError
-clients.bounds: time_for>transfer_time_s
+clients.bounds: time_for>transfer_time_s PROBLEM_BYTES>MAX_ERROR_BYTES HEALTH_BYTES>MAX_HEALTH_BYTES
+  METRICS_BYTES>MAX_METRICS_BYTES LIST_BYTES>MAX_STREAMED_LIST_BYTES KEPT_LIST_BYTES>MAX_BUFFERED_BYTES
+  KEPT_ITEMS>MAX_BUFFERED_ITEMS LEAST_BYTES_PER_S>MIN_BYTES_PER_S
 clients.client: ConfmanClient>ClusterClient
-clients.detection > clients.discovery.detection: Found>DetectedSystem
+clients.detection > clients.discovery.detection: Found>DetectedSystem WITHIN_S>PROBE_TIMEOUT_S
 clients.diagnosis > clients.discovery.diagnosis
 clients.exchange: Opened>OpenResponse Exchange>RequestSender oversized>oversized_error
 clients.grpc.codec: whole_fields>complete_fields_size
 clients.grpc.framing: Status>GrpcStatus
-clients.http_failures: plain>printable_line
+clients.grpc.transport: LONG_BYTES>STREAMING_THRESHOLD_BYTES
+clients.http_failures: plain>printable_line GATEWAY>PROXY_ERROR_STATUSES
+clients.leader_requests: PATIENCE_S>STALL_TIMEOUT_S
+clients.light_transport: MOST_BYTES>MAX_BODY_BYTES FRAME_BYTES>MAX_FRAMING_BYTES
+clients.metrics.exposition: MOST_LINES>MAX_LINES LINE_CHARACTERS>MAX_LINE_CHARS LARGEST>MAX_COUNT
+clients.node_names: MOST_OTHERS>MAX_ALIASES
 clients.policy: Step>NextAction Refusal>LoginRefusal Call>RequestPolicy
 clients.protocols > clients.discovery.protocols: Served>EtcdProtocolSupport
-clients.redirects: cleaned>format_location
+clients.redirects: cleaned>format_location FOLLOWED>FOLLOWED_STATUSES OTHERS>UNSAFE_STATUSES NO_OTHERS>NO_ALIASES
+clients.stopping: LETS_GO_WITHIN_S>CANCEL_TIMEOUT_S
 cluster.attribution > cluster.election_analysis.attribution
 cluster.caught_up: Behind>LaggingNode CatchUp>CatchUpTracker awaited>nodes_to_wait_for
+  DOWN_FOR_GOOD_S>GIVE_UP_AFTER_DOWN_S
 cluster.downtime.gaps: Drained>WriteActivity
+cluster.downtime.outage_bounds: CLIENT_S>EDGE_MARGIN_S SLOW_WAITS>SLOW_WRITE_FACTOR SLOW_S>SLOW_WRITE_S
+  FIRST_WRITES_S>SLOW_FIRST_WRITE_S
+cluster.downtime.usual_gap: LEAST_WINDOW_S>MIN_WINDOW_S USUAL_GAPS>USUAL_GAP_FACTOR
 cluster.election_cause > cluster.election_analysis.cause: Answers>RecentResponses AnswerLog>ResponseLog
-  Evidence>ElectionEvidence Judgement>CauseDiagnosis judge>diagnose_cause
+  Evidence>ElectionEvidence Judgement>CauseDiagnosis judge>diagnose_cause ANSWERS_KEPT_S>RESPONSE_HISTORY_S
 cluster.election_meter > cluster.election_analysis.meter
 cluster.faults > faults
+cluster.health.progress: RATE_OVER_S>MIN_RATE_PERIOD_S
 cluster.light_transport > clients.light_transport
 cluster.member_changes: changes>membership_changes
+cluster.metrics.history: KEPT>MAX_SPANS_PER_NODE
 cluster.observer > observer
 cluster.open_election > cluster.election_analysis.open_election: Step>ElectionStep
-cluster.polling: parse_answer>parse_response
-cluster.recovery: span_of>measuring_span_s back_at>recovered_at
-cluster.transfer > cluster.election_analysis.transfer
+cluster.polling: parse_answer>parse_response IDENTIFY_EVERY_S>MIN_LOGIN_INTERVAL_S
+cluster.recovery: span_of>measuring_span_s back_at>recovered_at BEFORE_S>BASELINE_S LEAST_BEFORE_S>MIN_BASELINE_S
+  EXPECTED_WRITES>WRITES_PER_SPAN MOST_SPAN_S>MAX_SPAN_S
+cluster.states: WELL_STATES>HEALTHY_STATES NO_ANSWER_STATES>NO_RESPONSE_STATES STATE_WORDS>STATE_TEXT
+cluster.transfer > cluster.election_analysis.transfer: WITHIN_S>MAX_TRANSFER_S
 cluster.unlisted_leader: witness>follower_of_unlisted_leader
 cluster.watch_mode > cluster.polling_mode: WatchMode>PollingMode agrees>all_follow_leader
+  DEFAULT_POLL_ALERT_S>DEFAULT_FAST_POLL_S PROBE_ALERT_S>FAST_PROBE_S WELL_FOR_S>HEALTHY_FOR_S
 cluster.watched > cluster.watch_summary: Watched>WatchSummary
 core.child_process.inside: keep_output_for_messages>reserve_stdout_for_messages
-core.child_process.pipes: line_of>encode_message MessageCutter>MessageDecoder
+core.child_process.pipes: line_of>encode_message MessageCutter>MessageDecoder CHUNK>READ_BYTES
+core.child_process.start: LEFT_OUT>EXCLUDED_ENV_PREFIXES KILLED_WITHIN_S>KILL_TIMEOUT_S
+core.errors: EXIT_UNEXPLAINED_READ>EXIT_NOT_LINEARIZABLE EXIT_UNJUDGED>EXIT_INCONCLUSIVE EXIT_LEFT>EXIT_DATA_LEFT_BEHIND
 core.lacking > core.local_limits: Lack>LocalLimit lacking>local_limit_of chain>error_chain reason_of>exit_reason_of
 core.paths: settle_home>ensure_home needed_folder>writable_folder_or_fallback
 core.saved_text > core.text_encoding: decoded>decode_text
 core.signals: heeded>unignored_exit_signals stand>install_exit_handlers handled>handle_exit_signals
-  end_soon>schedule_forced_exit end>exit_program
+  end_soon>schedule_forced_exit end>exit_program ENDING>EXIT_SIGNALS LEAVES_WITHIN_S>FORCED_EXIT_DELAY_S
 core.signs > core.glyphs
 core.streams: write_what_can_not_be_encoded>install_encoding_fallbacks check_can_show>check_terminal_supports_tui
-demo.allocator > demo.raft.heap_trimmer
+  IN_ASCII>ASCII_ERROR_HANDLER CONSOLE>CONSOLE_ENCODING
+demo.allocator > demo.raft.heap_trimmer: TRIM_EVERY_S>MIN_TRIM_INTERVAL_S
 demo.answers > demo.server.responses: Answer>AsgiResponse Listing>StreamedList
 demo.api > demo.server.api
 demo.body > demo.server.body: Shape>BodySchema
@@ -128,52 +154,65 @@ demo.datafolder > demo.processes.data_folder: sweep>remove_abandoned_folders
 demo.disk > demo.storage.disk: open_plain>open_regular_file read_plain>read_regular_file
 demo.dotnet > demo.server.dotnet: written_time>format_time stored_time>format_time_ms location>redirect_location
 demo.ending > demo.processes.exit_text: why_ended>exit_reason word_for>short_exit_reason way_on>recovery_advice
-demo.etcd > demo.processes.etcd
+  LOG>LOG_FILE
+demo.etcd > demo.processes.etcd: LONGEST_TIMEOUT_MS>MAX_ELECTION_TIMEOUT_MS HEARTBEATS>HEARTBEATS_PER_ELECTION_TIMEOUT
+  KEPT_HISTORY>COMPACTION_RETENTION
 demo.etcd_node > demo.processes.etcd_node
+demo.foreground: READY_S>READY_TIMEOUT_S LOOK_EVERY_S>EXIT_POLL_INTERVAL_S
 demo.format_1 > demo.storage.format_1
-demo.heartbeats > demo.raft.heartbeats
-demo.impairment > demo.raft.impairment
+demo.heartbeats > demo.raft.heartbeats: MOST_ROUNDS>MAX_PENDING_ROUNDS ROUND>ROUND_FIELD
+demo.impairment > demo.raft.impairment: MOST_LATE>MAX_DELAYED_MESSAGES
 demo.journal > demo.storage.journal
 demo.journal_file > demo.storage.journal_file: mark_of>encode_mark Mark>EndMark record>encode_record
-demo.leading > demo.raft.replication: Leading>Replicator
+demo.leading > demo.raft.replication: Leading>Replicator COMMIT_NOTICE_S>COMMIT_NOTICE_DELAY_S
 demo.lean_imports: leave_out>block_unused_imports
-demo.links > demo.raft.links
+demo.links > demo.raft.links: RETRY_S>RECONNECT_INTERVAL_S
 demo.log_entries > demo.storage.log_entries
 demo.log_matching > demo.raft.log_matching: Outcome>MatchResult heartbeat>as_heartbeat next_index>next_index_response
 demo.meta > demo.storage.meta
 demo.metrics > demo.raft.metrics: NodeMetrics>RaftMetrics
-demo.pending_writes > demo.raft.pending_writes
+demo.pending_writes > demo.raft.pending_writes: Done>CommitCallback
 demo.ports > demo.processes.ports: taken>port_taken_error
-demo.prevote > demo.raft.prevote
+demo.prevote > demo.raft.prevote: ASK_AGAIN_S>RETRY_INTERVAL_S
 demo.processes: Node>demo.processes.node_processes.NodeProcess Processes>demo.processes.node_processes.ProcessCluster
 demo.pysyncobj_hacks > demo.raft.pysyncobj_hacks: use>install_storage
-demo.raft: RaftNode>demo.raft.node.RaftNode
+demo.raft: RaftNode>demo.raft.node.RaftNode log>demo.raft.node.log HEARTBEAT_S>demo.raft.node.DEFAULT_HEARTBEAT_S
+  MESSAGE_BYTES>demo.raft.node.BATCH_BYTES JOURNAL_BYTES>demo.raft.node.COMPACT_AT_JOURNAL_BYTES
+  STALL_S>demo.raft.node.STALL_S
 demo.raft_model > demo.raft.values: GapError>LogGapError
 demo.reads > demo.raft.read_barrier
-demo.remover > demo.processes.remover
-demo.resource > demo.server.resource: Call>AsgiRequest
-demo.server: run>demo.server.runner.run
+demo.remover > demo.processes.remover: TRIES>MAX_ATTEMPTS EVERY_S>RETRY_INTERVAL_S
+demo.resource > demo.server.resource: Call>AsgiRequest BODY_LIMIT>MAX_BODY_BYTES KEYS>API_KEYS
+demo.server: run>demo.server.runner.run log>demo.server.runner.log BACKLOG>demo.server.runner.BACKLOG
+  KEEP_ALIVE_S>demo.server.runner.KEEP_ALIVE_S FOLDER_WAIT_S>demo.server.runner.FOLDER_WAIT_S
 demo.snapshot > demo.storage.snapshot
 demo.snapshot_file > demo.storage.snapshot_file: Writer>SnapshotWriter Reader>SnapshotReader
 demo.storage: Storage>demo.storage.startup.Storage open_storage>demo.storage.startup.open_storage
-  align_journal>demo.storage.startup.align_journal
+  align_journal>demo.storage.startup.align_journal SNAPSHOT>demo.storage.startup.SNAPSHOT
 demo.store > demo.storage.store: Namespace>StoredNamespace Entry>StoredEntry
 demo.supervisor > demo.processes.supervisor
 demo.terms > demo.raft.terms: newer>newer_term_response hopeless_candidate>step_down_message
 demo.upgrade > demo.storage.upgrade
-faults.control: WithoutLinks>RefusesLinkFaults
+faults.control: WithoutLinks>RefusesLinkFaults LINKS_ARE_OTHERS>LINK_FAULTS_DEMO_ONLY
 faults.fault_log: early_return>external_undo
-faults.guard: StillStands>UndoFailed
+faults.guard: StillStands>UndoFailed SECRETS>SECRET_VARIABLES
+faults.guard_process: LIMIT_S>COMMAND_TIMEOUT_S LAST_LIMIT_S>COMMAND_TIMEOUT_AT_EXIT_S LAST_TRIES>UNDO_ATTEMPTS_AT_EXIT
 faults.lifecycle: Change>FaultTransition Limits>FaultTimeLimits
 faults.local_process: shown_command>format_command hidden_secrets>redact_secrets listening>listening_sockets
   accepts>accepts_connections
 faults.node_return > faults.node_recovery: NodeReturn>NodeRecovery
 faults.report: failed_to_return>failed_to_recover no_return_text>no_recovery_text early_return_text>external_undo_text
-faults.return_meter > faults.recovery_timer: ReturnMeter>RecoveryTimer
+faults.return_meter > faults.recovery_timer: ReturnMeter>RecoveryTimer AFTER_S>ATTRIBUTION_WINDOW_S
+faults.throughput_dip: LEAST_DEVIATIONS>MIN_STANDARD_DEVIATIONS
 faults.users_nodes > faults.external_nodes: UsersNodes>ExternalNodes
+headless: TOPIC_WORDS>TOPIC_PREFIXES UNITS>PROGRESS_UNITS WARMING>WARMUP_LABEL
 history.finding: Status>FindingStatus
-history.jepsen: lines_of>jepsen_lines
+history.jepsen: lines_of>jepsen_lines MOST_LINES>MAX_LINES MOST_BYTES>MAX_BYTES MOST_LINE_BYTES>MAX_LINE_BYTES
+  FUNCTIONS>JEPSEN_FUNCTIONS
+history.linearizability: MOST_STEPS>MAX_STEPS
+history.log: MOST_SAVED>MAX_SAVED_OPERATIONS
 load.calls > load.operations.mix: Asked>PreparedRequest call_makers>request_factories mixed>weighted_mix
+  NextCall>RequestFactory
 load.cas_calls > load.operations.cas_requests: CasCalls>CasRequests
 load.causes > load.transport.failures: of_redirect>failure_from_redirect of_outcome>failure_from_response
   of_error>failure_from_error
@@ -186,76 +225,108 @@ load.exchange > load.request_sender: Exchange>UserRequestSender
 load.failure_rows > load.metrics.failure_rows
 load.generator_use > load.metrics.generator_use: Used>MeanAndMax UseTotals>GeneratorUseTotals
 load.grpc_client > load.transport.grpc_client
-load.histogram > load.metrics.histogram: slots_of>decode_buckets
+load.histogram > load.metrics.histogram: slots_of>decode_buckets DIGITS>SIGNIFICANT_DIGITS
 load.http_client > load.transport.http_client: AnswerTooLarge>ResponseTooLarge Answer>RawResponse Client>Http1Client
+  HEADER_BYTES>MAX_HEADER_BYTES
 load.key_calls > load.operations.key_requests: KeyCalls>KeyRequests
 load.locust_csv > load.locust_support.locust_csv
 load.locust_hacks > load.locust_support.locust_hacks: sockets>replaced_sockets
 load.locust_logs > load.locust_support.locust_logs
 load.locust_setup > load.locust_support.locust_setup: prepare>prepare_locust
-load.open_files: allow>raise_open_file_limit
-load.payloads > load.operations.payloads: maker_of>payload_factory
+load.open_files: allow>raise_open_file_limit RESERVE>RESERVED_FILES
+load.payloads > load.operations.payloads: maker_of>payload_factory Make>PayloadFactory
 load.recorder > load.metrics.recorder
 load.response > load.transport.locust_response: Response>LocustResponse
-load.run_model: Opening>OpeningSeconds Uncorrected>UncorrectedLatencies
+load.routing: NO_RESPONSE>NO_RESPONSE_CAUSES
+load.run: GRACE_S>STOP_GRACE_S
+load.run_model: Opening>OpeningSeconds Uncorrected>UncorrectedLatencies CAUSE_WORDS>CAUSE_TEXT OWN_CAUSES>LOCAL_CAUSES
 load.saturation > load.metrics.saturation: Limit>GeneratorLimit waited>engine_cpu_wait over_limit>exceeded_limit
-  BoundRule>GeneratorBoundDetector
-load.schedule: senders_for>default_open_loop_users
-load.second > load.metrics.second_counts: add_up>add_counts
-load.stalls > load.metrics.stalls
+  BoundRule>GeneratorBoundDetector LASTS_S>MIN_DURATION_S FULL_MACHINE>FULL_MACHINE_CPU HALF_IDLE>HALF_IDLE_MACHINE_CPU
+  MUCH_WAITING>HIGH_CPU_WAIT
+load.schedule: senders_for>default_open_loop_users MOST_SENDERS>MAX_DEFAULT_USERS UNDER_WAY_S>BACKLOG_GRACE_S
+load.second > load.metrics.second_counts: add_up>add_counts MOST_REQUESTS>MAX_REQUESTS_PER_SECOND MOST_NODES>MAX_NODES
+  LONGEST_TEXT>MAX_TEXT_LENGTH Users>UserCount Moment>Timestamp Span>Seconds Shares>WorkerTimeShares Failure>FailureKey
+load.stalls > load.metrics.stalls: HIT_S>STALL_THRESHOLD_S
 load.timer: TimerFile>TimerfdTimer LoopTimer>GeventTimer
-load.totals > load.metrics.totals
+load.totals > load.metrics.totals: OPENING_SHARE>MAX_OPENING_SHARE
 load.undisturbed > load.gil_tuning: undisturbed>tuned_gil_and_gc
 load.workers.clock_offset: anchor>clock_anchor
 load.workers.envelope > load.workers.protocol.envelope: NoMessage>InvalidMessage from_worker>decode_from_worker
-  from_master>decode_from_master
+  from_master>decode_from_master MOST_FROM_WORKER>MAX_WORKER_MESSAGE_BYTES MOST_FROM_MASTER>MAX_MASTER_MESSAGE_BYTES
 load.workers.gate > load.workers.protocol.gate: on_the_wire>min_wire_bytes Connection>GatedConnection
+  HANDSHAKE_S>HANDSHAKE_TIMEOUT_S MOST_HELD>MAX_BUFFERED_BYTES MOST_IN_HANDSHAKE>MAX_HANDSHAKE_BYTES
+  ENDLESS>ENDLESS_MESSAGE_TEXT CHUNK>CHUNK_BYTES LOOKS_S>STUCK_TIMEOUT_S
 load.workers.intake > load.workers.master_side.intake
-load.workers.launcher > load.workers.master_side.launcher
+load.workers.launcher > load.workers.master_side.launcher: MODULE>WORKER_MODULE CONNECT_S>CONNECT_TIMEOUT_S
+  END_S>EXIT_TIMEOUT_S
 load.workers.listeners > load.workers.protocol.listeners: private_pair>private_socket_pair
 load.workers.locust_master > load.workers.master_side.locust_master: MessageTaker>MessageHandler
   listen>start_master_runner in_order_of_users>in_dispatch_order
-load.workers.master > load.workers.master_side.master: waited>wait_until
-load.workers.master_run > load.workers.master_side.master_run
-load.workers.merge > load.workers.master_side.merge
+load.workers.locust_worker: MASTER_SILENT_S>MASTER_TIMEOUT_S
+load.workers.master > load.workers.master_side.master: waited>wait_until START_S>START_TIMEOUT_S WATCH_S>CHECK_EVERY_S
+load.workers.master_run > load.workers.master_side.master_run: PREPARE_S>PREPARE_TIMEOUT_S
+  REPORT_S>FINAL_REPORT_TIMEOUT_S STOP_S>STOP_USERS_TIMEOUT_S
+load.workers.merge > load.workers.master_side.merge: WAIT_S>LATE_WORKER_WAIT_S
 load.workers.merged_seconds > load.workers.master_side.sample_emitter: MergedSeconds>SampleEmitter
 load.workers.messages > load.workers.protocol.messages: plain>sanitize_text Kind>MessageKind identity>version_info
   version_words>format_version ClockAsked>ClockRequest Drained>WorkerDrained ClockAnswer>ClockResponse
+  MOST_WRITES>MAX_WRITES_PER_REPORT OfRun>RunMessage from_worker>decode_from_worker from_master>decode_from_master
 load.workers.plan: LeftAtOnceError>WorkerInterruptedError WorkerOptions>WorkerConfig
 load.workers.plausible > load.workers.protocol.plausibility: ReportsOfWorker>WorkerReportChecker
-load.workers.sockets > load.workers.protocol.sockets
+  CLOCKS_S>MAX_CLOCK_ERROR_S
+load.workers.sockets > load.workers.protocol.sockets: MOST_STRANGERS>MAX_UNJOINED_CONNECTIONS
+  MOST_HELD_OF_STRANGERS>MAX_UNJOINED_BYTES
 load.workers.trust > load.workers.certificate_check: untrusted>first_certificate_error
-load.workers.worker: work>serve_master
+load.workers.worker: work>serve_master REPORT_S>STATS_REPORT_EVERY_S
 load.workers.worker_record > load.workers.master_side.worker_record: MasterOfIntake>MasterInterface
-observer.member_tracker: MemberWatch>MemberTracker
+load.workers.worker_run: FLUSH_S>FLUSH_EVERY_S LEAST_FLUSH_S>MIN_FLUSH_DELAY_S PULSE_S>PULSE_EVERY_S
+observer.client: MODULE>OBSERVER_MODULE UP_WITHIN_S>START_TIMEOUT_S PROBE_STOPS_WITHIN_S>PROBE_STOP_TIMEOUT_S
+  REGISTERS_STOP_WITHIN_S>REGISTERS_STOP_TIMEOUT_S ENDS_WITHIN_S>EXIT_TIMEOUT_S RESTART_S>MIN_RESTART_INTERVAL_S
+observer.member_tracker: MemberWatch>MemberTracker EVERY_S>MIN_READ_INTERVAL_S EVERY_POLLS>MIN_POLLS_PER_READ
 observer.messages: BookWrites>SetWriteLogging BeAlert>PollFaster WatchReturn>TrackRecovery
   ReturnEnded>EndRecoveryTracking Polling>PollingStarted
 observer.process: Watch>ObserverService live>serve
-observer.registers: ReportedRegisters>RegisterWorkloads
-observer.reports: ReportedWrites>ProbeWriteReporter
+observer.registers: ReportedRegisters>RegisterWorkloads RETURN_WRITES_PER_S>RECOVERY_WRITES_PER_S
+observer.reports: ReportedWrites>ProbeWriteReporter CALM_REPORT_WITHIN_S>QUIET_REPORT_WITHIN_S
+  ACKNOWLEDGED_LATELY_S>MAX_ACKNOWLEDGEMENT_AGE_S LATELY>RECENT_WRITES
+observer.scraper: CALM_S>SLOW_INTERVAL_S ALERT_S>FAST_INTERVAL_S WITHOUT_METRICS_S>NO_METRICS_INTERVAL_S
+observer.stream_messages: MODULE>STREAM_PROCESS_MODULE
 results.account > results.timeline.run_timeline: Account>RunTimeline led_at>elected_at Kind>IncidentKind
   Happening>Incident account_of>incidents_of member_happenings>membership_incidents happenings>cluster_incidents
   fault_words>fault_text cause_words>election_cause_text election_words>election_text stuck_words>stalled_writes_text
   outage_words>outage_text return_words>recovery_text steps_words>recovery_steps_text cost_words>recovery_cost_text
+  Name>NodeNamer
+results.capacity: BACK_OFF>ELECTION_BACK_OFF
 results.cluster_events > results.timeline.cluster_events
 results.comparison.comparability: remarks>minor_differences
 results.comparison.judging > results.comparison.significance: judged>compare_metrics
+results.comparison.metrics: LEAST>MIN_CHANGE LEAST_OF_TAIL>MIN_TAIL_CHANGE LEAST_OF_FAILURES>MIN_FAILURE_CHANGE
+  LESSER>SECONDARY_WEIGHT OF_ALL>OVERALL_LATENCIES OF_READS>READ_LATENCIES OF_WRITES>WRITE_LATENCIES
+  Figures>MetricValues
 results.comparison.model: Verdict>ComparisonVerdict Unit>ComparisonUnit Method>SignificanceTest Metric>ComparedMetric
 results.comparison.table: opening>intro_lines
 results.comparison.words > results.comparison.text: metric_words>metric_with_unit figure>format_value
   change_words>change_text interval_words>interval_text side_words>side_text worse_words>worse_metrics_text
+  UNIT_WORDS>DISPLAY_UNITS ABOUT>LEGEND
 results.contents > results.results_only: Loaded>FolderResults
 results.election_causes: cause_count_words>cause_counts_text
 results.files.election_files: write_verdict>write_verification
 results.files.environment: circumstances>environment_document
-results.files.event_lines: EventLine>RawEventLine Header>EventLogHeader
+results.files.event_lines: EventLine>RawEventLine Header>EventLogHeader FORMAT>FORMAT_VERSION GZIP>GZIP_WBITS
+  MOST_FILE_BYTES>MAX_FILE_BYTES MOST_PLAIN_BYTES>MAX_UNPACKED_BYTES MOST_LINE_BYTES>MAX_LINE_BYTES
+  LATEST>MAX_EVENT_TIME
+results.files.formats: DAMAGE>INVALID_DOCUMENT_ERRORS
 results.files.history_file: truncation>truncation_finding
 results.files.output_folder: keep_rights>copy_permissions
 results.files.return_files > results.files.recovery_files: return_document>recovery_document
   return_fields>recovery_fields write_returns>write_recoveries
+results.files.series_files: ENDINGS>SERIES_SUFFIXES
 results.files.timeline_csv: bound_mark>generator_bound_mark window_mark>downtime_mark
+results.files.timeline_rows: MOST_ROWS>MAX_ROWS
+results.findings: Ended>AnyResult
 results.formatting: sensible>three_digits asked>format_target_rate
 results.graphs.model: Unit>AxisUnit
+results.graphs.over_time: MOST_APART_S>MAX_GAP_S
 results.headline: opening>verdict_prefix figures_of>headline_texts
 results.late_phantoms: late_words>late_phantoms_text late_reason>late_phantoms_reason
   verdict_with_late>verification_with_phantoms result_with_late>result_with_phantoms
@@ -265,25 +336,30 @@ results.previous_run: KeptRun>PreviousRun
 results.reports.circumstances > results.reports.conditions: part_of>section_of cluster_words>cluster_text
   how_measured>setup_tables limits_of>caveats_of
 results.reports.drawing: Picture>SvgChart picture>draw_graph lanes>draw_lanes
+results.reports.markdown: MOST_BYTES>MAX_BYTES
 results.reports.model: Fact>SummaryTile
 results.reports.story > results.reports.chart_data: Story>TimeChartData story_of>time_chart_data
-results.reports.time_pictures: over_time>time_charts
+  MOST_ROWS_DRAWN>MAX_ROWS_DRAWN
+results.reports.svg: QUIET>GRID_COLOUR
+results.reports.time_pictures: over_time>time_charts MOST_DRAWN>MAX_ELECTIONS_DRAWN
 results.reports.writing: reports_of_this_program>write_reports_for_own_runs
-results.roles > results.timeline.roles: LeaderChange>LeadershipStart
-results.statistics.curve: Line>LinearFit line_through>fit_line
+results.roles > results.timeline.roles: LeaderChange>LeadershipStart MOST_KEPT>MAX_RECORDS
+results.statistics.curve: Line>LinearFit line_through>fit_line LEAST_POINTS>MIN_KNEE_POINTS LEAST_BEND>MIN_BEND
 results.statistics.drill_rounds: figures_of>round_metrics restarted>restart_progress summary_of>drill_metric_texts
+  LASTING>DURATIONS BACK_STEPS>RECOVERY_STEPS
 results.statistics.joint_test: Measured>MetricSamples can_differ>has_enough_runs chances_together>adjusted_p_values
 results.statistics.opening > results.statistics.first_seconds: opening_matters>first_seconds_differ
 results.statistics.repeats: combined>merge_repeats added_verdicts>merge_verifications added_reads>merge_reads_verdicts
-  typical>median_of
+  typical>median_of MOST_BROKEN_KEYS>MAX_BROKEN_KEYS
 results.statistics.series_shape: whole_points>usable_points typical_rps>median_rps
 results.store.circumstances > results.store.process_info: Circumstances>RunEnvironment
   circumstances_here>collect_environment
 results.store.early_results: take_in>migrate_early_results
 results.store.families: distinct>without_copies
 results.store.listing: shown>run_details_text shown_as_json>run_details_json kept_table>run_details_table
+  FIGURES>METRIC_COLUMNS
 results.store.manifest: Watch>MonitoringInfo Cluster>ClusterInfo Figures>ManifestMetrics
-  corrected>fix_legacy_drill_reason
+  corrected>fix_legacy_drill_reason Kind>RunKind
 results.store.measured > results.store.manifest_fields: judged>outcome_fields fields_of>verdict_fields
   measured>manifest_fields_of figures_of>scenario_run_metrics series_figures>series_run_metrics
 results.store.run_store: read_judged>read_manifest_with_verdict is_under_way>is_in_progress
@@ -293,110 +369,173 @@ results.tables.return_words > results.tables.availability_text: unserved_words>u
 results.tables.run_tables: figure>format_measure opening_table>first_seconds_table shares_table>node_shares_table
 results.tables.sentences: reads_words>read_routing_text away_note>unfollowed_redirects_note
   bound_line>generator_bound_line opening_line>first_seconds_line change_words>change_text
-  watch_line>monitoring_load_line store_lines>system_caveat_lines
+  watch_line>monitoring_load_line store_lines>system_caveat_lines READS_WORDS>READS_LABELS MEASURE_WORDS>MEASURE_LABELS
 results.tables.series_table: value_words>step_value_text verdict_of>series_metric_texts stop_words>stopped_early_text
   slope_words>slope_text
 results.thresholds.asked > results.thresholds.selection: asked_of>configured_thresholds chosen_of>planned_scenarios
   every_run>runnable_names
 results.thresholds.evaluation: stands>threshold_result judged>check_value final>check_final figure>threshold_value
   election_figure>election_value judged_again>recheck_verification
+results.thresholds.grammar: LONGEST_WINDOW_S>MAX_WINDOW_S
 results.thresholds.listing: listing>help_text
 results.thresholds.live: seconds_without_writes>downtime_durations
-results.thresholds.metrics: Of>RequestGroup
+results.thresholds.metrics: Of>RequestGroup COUNTED_ANYWAY>ALWAYS_KNOWN_COUNTS
+results.thresholds.objective: MOST_BEHIND>MAX_BACKLOG_SHARE
 results.thresholds.stretch > results.thresholds.request_window: Stretch>RequestWindow
 results.thresholds.words > results.thresholds.text: value_words>format_threshold_value present_words>current_value_text
   state_words>threshold_state_text failure_words>threshold_failure_text count_words>threshold_count_text
 results.track > results.timeline.track
 results.verdict: word_of>short_reason in_order>verdict_from_reasons of_writes>durability_reasons of_trial>trial_reasons
-  of_capacity>capacity_reasons of_load>drill_load_reasons
+  of_capacity>capacity_reasons of_load>drill_load_reasons BOUND>GENERATOR_BOUND CUT_OFF>ABORTED
 results.watch_words > results.monitoring_text: since>since_text pace_words>polling_text
 session.cpu_monitor > session.monitors.cpu_monitor
-session.event_log.recording: Sparse>WatchEventFilter
+session.event_log.event_file: FLUSH_S>FLUSH_INTERVAL_S MEMBER_FLUSHES>FLUSHES_PER_GZIP_MEMBER
+  MOST_WAITING>MAX_QUEUED_EVENTS
+session.event_log.event_reader: EventLine>RawEventLine
+session.event_log.recording: Sparse>WatchEventFilter AFTERMATH_S>RECORD_AFTER_END_S
+  CALM_EVERY_S>UNCHANGED_GAUGE_INTERVAL_S
+session.event_log.replay: REFUSED>REFUSAL_TEXT LONGEST_IDLE_S>MAX_EVENT_GAP_S
 session.event_text: deferred_words>deferred_run_text refused_words>sweep_refusal_text
-session.monitors.cpu_monitor: GeneratorWatch>GeneratorMonitor
-session.monitors.read_check: pace_of>register_pace
-session.patience > session.shutdown_deadline: Patience>ShutdownDeadline
+session.monitors.cluster_monitor: DRAIN_S>DRAIN_INTERVAL_S CALM_DRAIN_S>QUIET_RUN_DRAIN_INTERVAL_S
+  GAUGE_S>UNCHANGED_VIEW_INTERVAL_S ALERT_WITHIN_S>FAST_POLLING_WAIT_S LAG_S>LAG_TIMER_S
+  CALM_LAG_S>QUIET_RUN_LAG_TIMER_S
+session.monitors.cpu_monitor: GeneratorWatch>GeneratorMonitor LEAST_WAIT_S>MIN_READING_INTERVAL_S
+  CHILDREN_EVERY_S>CHILD_SEARCH_INTERVAL_S LEAST_SEARCH_S>MIN_NODE_SEARCH_INTERVAL_S
+  MOST_SEARCH_S>MAX_NODE_SEARCH_INTERVAL_S PREPARE_S>SEARCH_TIMEOUT_S SCREEN_LAG_EVERY_S>MAX_TUI_SILENCE_S
+session.monitors.election_strain: GIVEN_UP_S>METRICS_TIMEOUT_S
+session.monitors.read_check: pace_of>register_pace EMIT_S>EMIT_INTERVAL_S
+session.patience > session.shutdown_deadline: Patience>ShutdownDeadline STALLED_S>STALL_TIMEOUT_S
+  HURRIED_S>HURRIED_STALL_TIMEOUT_S LOOK_S>CHECK_INTERVAL_S
+session.running.activities: BY_PERSON>BY_USER
+session.running.capacity_search: MOST_TRIALS>MAX_TRIALS MOST_ELECTIONS>MAX_ELECTIONS LEAST_WARMUP_S>MIN_WARMUP_S
 session.running.changes: plan_drill>set_drill_options plan_sweep>set_sweep_sizes put_back>reset_data
-session.running.drill: with_load>with_load_verdict
-session.running.fault_conductor: faults_conducted>running_fault_schedule
+session.running.drill: with_load>with_load_verdict ALL_UP_S>NODES_UP_TIMEOUT_S
+session.running.drill_rounds: KEPT_LEADER_S>LEADER_SURVIVES_S COST_LIMIT_S>RECOVERY_COST_WAIT_S
+session.running.drill_rules: LEAST_RATE>MIN_WRITES_PER_S MOST_UNCERTAIN_S>MAX_UNCERTAINTY_S
+  UNCERTAIN_SHARE>MAX_UNCERTAINTY_SHARE LEAST_UNCERTAIN_S>ALWAYS_ALLOWED_UNCERTAINTY_S
+session.running.fault_conductor: faults_conducted>running_fault_schedule EXPECTED_S>FAST_POLLING_LEAD_S
 session.running.fault_plan: schedule_words>schedule_text
 session.running.runs: Step>SeriesStep settings_here>effective_settings announce>announce_run under_way>as_current_run
-session.running.series: EntriesInTheWayError>TooManyKeysError SeriesKeeper>SeriesSaver
+  CALM_WITHIN_S>NORMAL_POLLING_TIMEOUT_S AFTERMATH_S>WRITE_STREAM_WAIT_S
+session.running.series: EntriesInTheWayError>TooManyKeysError SeriesKeeper>SeriesSaver SWEEP_S>DEFAULT_SWEEP_RUN_S
+  OFF_BY_LEAST>KEY_COUNT_TOLERANCE OFF_BY_SHARE>KEY_COUNT_TOLERANCE_SHARE TOO_MANY>MAX_KEY_COUNT_RATIO
 session.saving.amending: amend>add_late_phantoms
+session.saving.late_writes: LEAVING_S>READ_TIMEOUT_ON_QUIT_S
 session.saving.run_keeping > session.saving.run_saver: Keeps>SavingSession RunKeeping>RunSaver
 session.saving.run_manifest: planned>manifest_fields_of_plan
+session.session: IN_FLIGHT_S>STOP_ON_QUIT_WITHIN_S PROBE_ENDS_S>STOP_PROBE_ON_QUIT_WITHIN_S
 session.target > session.cluster_access
 session.target.connection > session.cluster_access.connection: Connection>ClusterConnection
+  DEMO_READY_S>DEMO_READY_TIMEOUT_S DEMO_LOOK_S>DEMO_STOP_CHECK_INTERVAL_S ASK_TIMEOUT_S>CONTROL_TIMEOUT_S
+  MOST_PROBE_TIMEOUT_S>MAX_PROBE_TIMEOUT_S
+session.target.connection_limit > session.cluster_access.connection_limit: RESERVED>RESERVED_CONNECTIONS
+  ASK_WITHIN_S>STATUS_TIMEOUT_S
+session.target.dataset > session.cluster_access.dataset: SURE_S>ESTIMATE_AFTER_S
+session.target.existing_data > session.cluster_access.existing_data: MOST_KEYS>MAX_KEYS
 session.target.identify > session.cluster_access.identify: secret_for>api_key_for
 session.target.leftovers > session.cluster_access.leftovers: in_use>tiers_in_use_lines
   nothing_to_remove>nothing_to_remove_text
-session.workers: invitation>join_command_text open_bind>public_bind_warning
+session.watch.status: MIN_S>MIN_POLLING_S
+session.workers: invitation>join_command_text open_bind>public_bind_warning REPORT_S>PROGRESS_INTERVAL_S
+settings: Resolved>ResolvedSettings
 settings.client_variables > settings.sources.client_variables
 settings.command_line: Parsed>ParsedCommandLine
-settings.fault_kinds: amount_words>format_amount done_words>format_fault
-settings.fault_means: Target>CommandTarget
-settings.fault_schedule: written>format_schedule draw>random_schedule
+settings.fault_kinds: amount_words>format_amount done_words>format_fault DONE>PAST_TENSE USUAL>COMMON_FAULTS
+  WORSE_LINKS>DEGRADES_LINKS AWAY>REMOVES_NODE HURTING>ALL_FAULTS LINKS>LINK_FAULTS USUAL_DELAY_S>DEFAULT_DELAY_S
+  USUAL_LOSS>DEFAULT_LOSS_SHARE
+settings.fault_means: Target>CommandTarget COMMANDED>FAULT_CMD_KINDS UNDOING>REQUIRED_UNDO
+settings.fault_schedule: written>format_schedule draw>random_schedule MOST_STEPS>MAX_STEPS LONGEST_DELAY_S>MAX_DELAY_S
+settings.help: BY_COMMAND>HELP_OVERRIDES
 settings.options.screen > settings.options.tui: ScreenOptions>TuiOptions
 settings.options.watching > settings.options.monitoring
 settings.origins > settings.sources.origins
+settings.payload_kinds: KIND_WORDS>KIND_TEXT
 settings.resolution: Resolved>ResolvedSettings
-settings.scenarios: ran_as>name_with_users
+settings.scenarios: ran_as>name_with_users SWEPT>SWEEP_SCENARIOS
+settings.setting: WORDS>ARGUMENT_USAGE MAKES_LOAD>LOAD_COMMANDS WATCHES>LOAD_OR_WATCH POLLS>POLLING_COMMANDS
 settings.settings_file > settings.sources.settings_file
-settings.sources: origins_of>settings.sources.precedence.origins_of
-settings.tiers: namesakes>case_collisions tier_and_rest>split_tier_prefix
-settings.values.numbers: with_unit>split_unit size_words>format_size several>split_list
+settings.sources: origins_of>settings.sources.precedence.origins_of Flags>settings.sources.precedence.Flags
+settings.tiers: namesakes>case_collisions tier_and_rest>split_tier_prefix BEGINNING>NAMESPACE_PREFIX
+settings.values: MOST_STEPS>MAX_SERIES_STEPS plain>replace_lookalikes shown>quote_input size_words>format_size
+settings.values.numbers: with_unit>split_unit size_words>format_size several>split_list MOST_STEPS>MAX_SERIES_STEPS
 settings.values.places > settings.values.locations
 settings.values.typed > settings.values.input_text: plain>replace_lookalikes shown>quote_input named>describe_character
 settings.values.words > settings.values.strings
-settings.volume: largest>peak_volume
-settings.worker_token: of_this_program>generated_token
+settings.volume: largest>peak_volume MOST_BYTES>MAX_UNCONFIRMED_BYTES
+settings.worker_token: of_this_program>generated_token LEAST_BYTES>MIN_BYTES
 tui.actions.leaving > tui.actions.quitting: LeavingActions>QuitActions
 tui.actions.view: picture_with_blanks>preserve_svg_spaces
-tui.app: dispatched>actions_by_command
+tui.app: dispatched>actions_by_command STEADY_S>STEADY_REDRAW_S Dispatched>ActionsByCommand
+tui.base_app: LEAST_GAP_S>MIN_REDRAW_GAP_S TOGETHER_S>GRAPH_WAIT_S
 tui.charts.axis: run_axis>whole_run_axis span_words>format_span clock_words>format_clock
+tui.charts.graphs: MOST_POINTS>MAX_POINTS
 tui.charts.grid: stretches>adjacent_ranges
+tui.charts.lanes: Number>StyleNumber
 tui.charts.latency_classes > tui.state.latency_buckets: LatencyClasses>LatencyBuckets together>sum_buckets
 tui.charts.marks: keep_apart>resolve_label_overlaps
+tui.charts.palette: MENDED_GLYPH>FAULT_UNDONE_GLYPH
+tui.charts.renderer_client: Answer>OnDrawn RESTART_S>MIN_RESTART_GAP_S PATIENCE_S>RESPONSE_TIMEOUT_S
+tui.charts.sizing: LEFT>Y_AXIS_WIDTH LABELS_FROM>RIGHT_LABELS_MIN_WIDTH
 tui.charts.spark > tui.widgets.cards
 tui.charts.spec: Mark>MarkSpec
 tui.charts.strips: Picture>StripCache
 tui.colours: Look>ThemeStyles
 tui.command_palette > tui.actions.command_palette
 tui.election_card: Step>CardStep steps_of>observed_steps awaited>awaited_step step_words>step_lines
-  gap_words>downtime_and_stall_text
+  gap_words>downtime_and_stall_text MOST_BAR>MAX_BAR_WIDTH
 tui.escape_codes > tui.terminal.escape_codes
 tui.frame > tui.state.frame: ReplayMark>ReplayPosition
-tui.history.reads: ReadsSeen>ReadCounts
+tui.history.reads: ReadsSeen>ReadCounts MOST_STALE>MAX_STALE_READS
+tui.history.samples: LONG_S>results.seconds_bucket.STALLED_SAMPLE_S
+tui.interactive: HASTY_JOIN_S>SHORT_JOIN_S
 tui.kept_runs > tui.run_history
-tui.kept_runs.asks > tui.run_history.prompts: removal>delete_confirmation
+tui.kept_runs.asks > tui.run_history.prompts: removal>delete_confirmation MOST>MAX_LABEL_LENGTH
+tui.kept_runs.comparison > tui.run_history.comparison: MOST_BARS>MAX_ELECTIONS_PER_SIDE
 tui.kept_runs.course > tui.run_history.graph_data: Course>GraphData course>load_graph_data
 tui.kept_runs.history_screen > tui.run_history.history_screen: Host>HistoryCallbacks
 tui.kept_runs.listing > tui.run_history.listing: Mood>RunMarker verdict_mood>verdict_marker Column>RunColumn
   Order>SortOrder found>filter_rows about>details_line
 tui.kept_runs.opened > tui.run_history.run_dialogs: Doing>SavedRunActions state_of>initial_state_of
+  MOST_CARDS>MAX_ELECTION_CARDS
 tui.kept_runs.reading > tui.run_history.reading: Listing>SavedRunList listing>list_runs opened>load_run
   compared>load_comparison report>save_report
+tui.kept_runs.replaying > tui.run_history.replaying: FILE>results.store.run_folder.EVENTS
 tui.kept_runs.run_table > tui.run_history.run_table: mood_style>marker_style
 tui.keys.availability: Circumstances>KeyContext why_not>why_unavailable why_no_reading>why_history_unavailable
-tui.log > tui.state.event_log: deferred_words>deferred_text fault_words>fault_text
-tui.replay.export: moments>frame_times
-tui.replay.keyframes: Picture>Keyframe Mark>Bookmark
+  LEAST_NODES>MIN_DRILL_VOTERS NOT_ALLOWED>FAULTS_NOT_ALLOWED CHANGING>WRITING_ACTIONS
+tui.keys.table: RUN>RUN_PREFIX
+tui.layout: LEAST_WIDTH>MIN_WIDTH LEAST_HEIGHT>MIN_HEIGHT ELECTIONS>ELECTION_ROWS LEAST_LOG>MIN_LOG_ROWS
+  LEAST_GRAPH>MIN_GRAPH_ROWS GOOD_GRAPH>GOOD_GRAPH_ROWS METRICS_GRAPHS>METRICS_MIN_GRAPH_ROWS
+tui.log > tui.state.event_log: deferred_words>deferred_text fault_words>fault_text MOST_LINES>MAX_LINES
+tui.numbers: asked>format_target_rate
+tui.replay.app: ANNOUNCED_UP_TO>MAX_TOAST_SPEED
+tui.replay.export: moments>frame_times MOST_FRAMES>MAX_FRAMES MOST_BYTES>MAX_BYTES GRAPHS_S>GRAPH_TIMEOUT_S
+tui.replay.keyframes: Picture>Keyframe Mark>Bookmark EVENTS_APART>MIN_EVENTS_APART MOST>MAX_KEYFRAMES
 tui.replay.run: the_run>requested_run
-tui.rows > tui.state.rows
+tui.rows > tui.state.rows: LATEST_S>LIVE_HISTOGRAM_S
 tui.run_fit > tui.state.window_fitter: RunFit>WindowFitter
 tui.run_screen > tui.run_app: finish>run_and_report decide>report_exit_code
 tui.scenario_menu > tui.widgets.scenario_menu
 tui.screens.asks > tui.screens.forms
+tui.screens.dashboard: ROOMY>OFFLINE_TIMELINE_HEIGHT
 tui.screens.dialog: Host>DialogHost
+tui.screens.event_list: MOST_SHOWN>MAX_EVENTS MOST_ROWS>MAX_INDENTED_ROWS
+tui.screens.fault: FAULT_WORDS>FAULT_DESCRIPTIONS
+tui.screens.help: BESIDE_WIDTH>TWO_COLUMN_WIDTH
+tui.screens.rounds: MOST_STRIPS>MAX_ROUND_GRAPHS
 tui.screens.sheet > tui.screens.result_dialog: Sheet>ResultDialog said>text_block lines_of>table_lines
 tui.state: UiState>tui.state.ui_state.UiState initial>tui.state.ui_state.initial_state
+  BUSY>tui.state.ui_state.BUSY_PHASES DOWN_BY_US>tui.state.ui_state.DISRUPTIVE_FAULTS
 tui.status > tui.widgets.header_parts: writes>writes_badge led>leader_badge stranger_words>unlisted_leader_text
   watch>polling_interval replay>replay_badge
 tui.terminal: drop_misleading>tui.terminal.capabilities.drop_misleading_variables
   copied_by_tmux>tui.terminal.capabilities.copy_via_tmux has_no_clipboard>tui.terminal.capabilities.has_no_clipboard
 tui.textual_hacks: OwnCells>DirectCellsWidget PatientParser>PasteTimeoutParser EnduringDriver>HangupSafeDriver
-tui.updates > tui.state.updates: asked>queue_scenarios
-tui.widgets.change > tui.widgets.throughput_change: change_words>format_change
+  TOO_LATE>SHUTDOWN_ERRORS
+tui.updates > tui.state.updates: asked>queue_scenarios MOST_ELECTIONS>MAX_ELECTIONS
+tui.widgets.card_metrics: LATELY_S>DURATIONS_WINDOW_S NEWS_S>COUNTS_WINDOW_S
+tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH
+tui.widgets.change > tui.widgets.throughput_change: change_words>format_change MOST>MAX_PERCENT
 tui.widgets.graph > tui.widgets.graphs.graph: Graph>GraphWidget
 tui.widgets.graph_base > tui.widgets.graphs.base
 tui.widgets.keybar: packed>pack_rows
@@ -406,7 +545,13 @@ tui.widgets.running_row: row_shown>running_or_last_row
 tui.widgets.scenario_table: Column>ScenarioColumn
 tui.widgets.stream_graphs > tui.widgets.graphs.stream_graphs
 tui.widgets.timeline > tui.widgets.graphs.timeline
-workloads.registers: value_in>parse_register_value
+workloads.data.lease: STOPPED_WITHIN_S>RELEASE_TIMEOUT_AFTER_STOP_S
+workloads.data.removal: PASSES>MAX_PASSES
+workloads.data.seeding: SMALL_AT_ONCE>SMALL_REQUEST_CONCURRENCY
+workloads.data.space: ASK_WITHIN_S>QUERY_TIMEOUT_S
+workloads.probe: SPARING_GAP_S>HANGING_WRITE_GAP_S
+workloads.registers: value_in>parse_register_value VALUE_BYTES>MAX_VALUE_BYTES
 workloads.streams.calls: rest>sleep_unless perform>send_call
+workloads.streams.leases: RENEWALS_PER_TTL>MIN_RENEWALS_PER_TTL
 """
 _read_table()
