@@ -172,7 +172,6 @@ def _run(resolved: ResolvedSettings) -> int:
 
 
 def _show_manual(topic: str) -> int:
-    """Open the viewer or, without a terminal that can show it, print the page."""
     if all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr)):
         with contextlib.suppress(errors.UsageError):
             check_terminal_supports_tui(os.environ)
@@ -184,27 +183,25 @@ def _show_manual(topic: str) -> int:
 
 
 def _run_saved_runs_command(settings: Settings) -> int:
-    """Run a command on saved runs, and print its result."""
-    answer: Callable[[Settings], tuple[str, int]]
+    command: Callable[[Settings], tuple[str, int]]
     if settings.command == RUNS:
-        from confman_tui.results.store.commands import run_runs as answer
+        from confman_tui.results.store.commands import run_runs as command
     elif settings.command == REPORT:
-        from confman_tui.results.reports.commands import run_report as answer
+        from confman_tui.results.reports.commands import run_report as command
     elif settings.command == CHECK:
-        from confman_tui.results.offline.commands import run_check as answer
+        from confman_tui.results.offline.commands import run_check as command
     elif settings.format == "history":
-        from confman_tui.results.offline.commands import export_history as answer
+        from confman_tui.results.offline.commands import export_history as command
     elif settings.command == COMPARE:
-        from confman_tui.results.comparison.commands import run_compare as answer
+        from confman_tui.results.comparison.commands import run_compare as command
     else:
-        from confman_tui.tui.replay.export import run_export as answer
-    text, code = answer(settings)
+        from confman_tui.tui.replay.export import run_export as command
+    text, code = command(settings)
     write_result(text)
     return code
 
 
 def _check_keys(resolved: ResolvedSettings) -> None:
-    """Check the ``[keys]`` table as the TUI does; raises UsageError."""
     if resolved.settings.keys:
         from confman_tui.tui.keys.keymap import check_keymap
         from confman_tui.tui.keys.table import binding_ids

@@ -1,7 +1,5 @@
-"""The headless front end: prints the session's events on stderr and the results on stdout.
-
-Progress is a bar on a terminal and plain lines otherwise, so that a CI log stays readable.
-"""
+"""The headless front end: prints the session's events on stderr and the results on stdout. Progress is a bar on a
+terminal and plain lines otherwise, so that a CI log stays readable."""
 
 from __future__ import annotations
 
@@ -65,7 +63,7 @@ QUIET_PHASES = {Phase.IDLE, Phase.RUNNING, Phase.CLOSED}
 """Phases without a line of their own, since the lines around them are enough."""
 
 TOPIC_PREFIXES = {Topic.CLUSTER: "cluster: ", Topic.FAULTS: "fault: ", Topic.RUNS: ""}
-"""A problem's prefix is its level instead."""
+"""Prefixes of log lines by topic; a problem is prefixed with its level instead."""
 
 PROGRESS_UNITS = {
     Phase.GATHERING: " workers",
@@ -74,7 +72,7 @@ PROGRESS_UNITS = {
     Phase.FINDING: " s",
     Phase.WAITING: " s",
 }
-"""Cleaning has no unit: it counts steps."""
+"""The unit shown after a phase's progress count. Cleaning has none: it counts steps."""
 
 WARMUP_LABEL = "warming up"
 
@@ -111,7 +109,6 @@ class Printer:
             write_result(text)
 
     def exit_reasons(self, reasons: ExitReasons) -> None:
-        """Print why the exit code is not 0, unless that is already clear."""
         for line in reasons.lines():
             self.say(f"confman-tui: {line}")
 
@@ -223,7 +220,6 @@ Work = Callable[[Session, asyncio.Event], Awaitable[None]]
 
 
 def _run(settings: Settings, make_demo: MakeDemo, work: Work, printer: Printer | None = None) -> int:
-    """Run one command's work on a session while printing its events, and always end the session."""
     return event_loop.run(_with_session(settings, make_demo, work, printer or Printer(sys.stderr)))
 
 
@@ -302,23 +298,19 @@ async def _measure_and_print(
 
 
 def run_headless(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
-    """Run the chosen scenarios and print the table (or JSON). Returns the exit code."""
     return _run_measurement(settings, make_demo, lambda session: run_series(session, settings.scenario_names), printer)
 
 
 def run_sweep(settings: Settings, make_demo: MakeDemo) -> int:
-    """Run the sweep over key counts and print its table (or JSON). Returns the exit code."""
     return _run_measurement(settings, make_demo, run_session_sweep, None)
 
 
 def run_capacity(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
-    """Search for the capacity and print the trials (or JSON). Returns the exit code."""
     wanted = (settings.scenario_names[0], settings.thresholds, settings.step_s)
     return _run_measurement(settings, make_demo, lambda session: search_capacity(session, *wanted), printer)
 
 
 def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
-    """Run the election drill and print its table (or JSON). Returns the exit code."""
     output = printer or Printer(sys.stderr)
 
     async def work(session: Session, interrupted: asyncio.Event) -> None:
@@ -391,7 +383,6 @@ class WarningsOnly(Printer):
 
 
 def run_status(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
-    """Print the cluster's health. Returns the exit code."""
     output = printer or WarningsOnly(sys.stderr)
     show = partial(output.result, as_json=settings.json)
     return _run(settings, make_demo, lambda session, _: print_status(session, show), output)

@@ -10,10 +10,8 @@ CHECK = "alarms"
 
 
 def alarms_finding(health: HealthRecord) -> Finding | None:
-    """Return a warning for the verdict if an alarm blocked writes: the results are not those of a working cluster.
-
-    Like failed requests, an alarm fails a run only through a threshold.
-    """
+    """Return a warning if an alarm blocked writes. Like failed requests, an alarm fails a run only through a
+    threshold."""
     seen = [one.finding for one in health.seen]
     alarms = [one for one in seen if one.kind is Problem.ALARM and one.severity is Severity.CRITICAL]
     if not alarms:

@@ -28,7 +28,7 @@ class ClientStall(NamedTuple):
 
 
 class HasStall(Protocol):
-    """A run's outcome, a repetition, a round or an election."""
+    """A result that has a client stall: a run's outcome, a repetition, a round or an election."""
 
     @property
     def client_stall_s(self) -> float | None:
@@ -39,7 +39,6 @@ class HasStall(Protocol):
 
 
 def worst_stall(parts: Iterable[HasStall]) -> ClientStall | None:
-    """Return the longest stall, or None if none was measured."""
     stalls = (ClientStall(part.client_stall_s, part.stalled_users) for part in parts if part.client_stall_s is not None)
     return max(stalls, default=None)
 

@@ -36,7 +36,6 @@ _OUTCOME_TEXT = {
 
 
 def counter_text(value: int, filler: str) -> str:
-    """Format a count as a value of the same length as ``filler``."""
     return f"{value:0{_DIGITS}d}{filler[_DIGITS:]}"
 
 
@@ -46,10 +45,8 @@ def parse_count(text: str) -> int:
 
 
 async def read_counters(client: ClusterClient, requests: LeaderRequests, keys: KeySpace) -> list[Operation]:
-    """Read the final counts linearizably; return an empty list if that fails.
-
-    The result has a get for each existing counter, then a list operation that marks the gets as complete.
-    """
+    """Read the final counts linearizably: a get per counter, then a list operation that marks the end. Empty on
+    failure."""
     namespace, ok = keys.namespaces.counters, WriteOutcome.ACKNOWLEDGED
 
     async def read(node: str) -> list[Operation]:
@@ -84,8 +81,7 @@ class _CountSet:
 
 
 class _Tally:
-    """Counts lost and doubled updates in one pass over the swaps. ``finals`` is None if the final counts are
-    unknown."""
+    """Counts lost and doubled updates in one pass over the swaps. ``finals``: the final counts, or None if unknown."""
 
     def __init__(self, history: RunHistory, finals: Mapping[str, int] | None) -> None:
         self.outcomes = Counter[WriteOutcome]()

@@ -10,7 +10,6 @@ CHECK = "write downtime"
 
 
 def downtime_finding(outages_s: Sequence[float]) -> Finding:
-    """Return a finding from the lengths of the periods in which the cluster accepted no write."""
     count, longest = len(outages_s), max(outages_s, default=0.0)
     summary = f"{longest:.2f} s" + f" max, {sum(outages_s):.2f} s total in {count:,} outages" * (count > 1)
     status = FindingStatus.WARNING if count else FindingStatus.PASSED

@@ -43,7 +43,7 @@ def member_problems(
 
 
 def gray_failures(record: HealthRecord) -> Iterator[tuple[str, str]]:
-    """Yield the same for what `member_problems` misses: broken links, and failures that ended during the run."""
+    """Yield a short reason and a sentence for each broken link, and each failure that ended during the run."""
     for seen in record.seen:
         kind = seen.finding.kind
         if kind is Problem.LINK_DOWN or (not seen.active and kind in (Problem.MEMBER_STALLED, Problem.NOT_SERVING)):
@@ -53,10 +53,9 @@ def gray_failures(record: HealthRecord) -> Iterator[tuple[str, str]]:
 def end_state_finding(
     down: Sequence[str], open_outage_s: float, members: Sequence[tuple[str, str]] = ()
 ) -> Finding | None:
-    """Return a warning for the verdict, or None if the run ended well.
+    """Return a warning, or None if the run ended well. ``down`` omits the nodes named by the finding on faults.
 
-    ``down`` omits the nodes that the finding on faults names. ``open_outage_s`` is the write downtime that still lasted
-    when the load ended. ``members`` comes from `member_problems`.
+    ``open_outage_s`` is the write downtime still lasting at the load's end; ``members`` comes from `member_problems`.
     """
     problems = list(dict.fromkeys([*(("node down", f"{node} is down") for node in down), *members]))
     if open_outage_s >= UNRECOVERED_S:

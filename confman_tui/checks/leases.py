@@ -118,7 +118,6 @@ class LeaseAudit:
 
 
 def check_leases(history: RunHistory) -> Finding | None:
-    """Return the finding on a run's leases or sessions, or None if it had none."""
     audit = LeaseAudit()
     for operation in history.log.of(*LEASE_KINDS):
         audit.add(operation)

@@ -18,7 +18,6 @@ _STEPS_PER_OPERATION = 10
 
 
 def check_linearizable(parsed: ParsedHistory) -> Finding:
-    """Check each register by itself, up to the first violation."""
     registers, total = len(parsed.registers), sum(map(len, parsed.registers.values()))
     size = f"{total:,} operation{'s' * (total != 1)} on {registers:,} register{'s' * (registers != 1)}"
     passed = Finding(

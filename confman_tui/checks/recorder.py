@@ -60,13 +60,12 @@ class HistoryRecorder:
             self._log.extend([operation])
 
     def drain(self, now: float) -> WriteActivity:
-        """Flush the queue, and return the result of `WriteStream.drain`."""
         self.settle(wait=True)
         return self.stream.drain(now)
 
     def settle(self, *, wait: bool = False) -> None:
-        """Process the queued operations. The load calls this on its own thread several times a second, because two busy
-        threads would keep passing the GIL to each other, at twice the cost."""
+        """Process the queued operations. The load's own thread calls this often: a second busy thread would contend for
+        the GIL."""
         if self._lock.acquire(blocking=wait):
             try:
                 take, probe = self._queue.popleft, Kind.PROBE

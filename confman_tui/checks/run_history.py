@@ -11,8 +11,6 @@ from confman_tui.history.log import OperationLog
 
 @dataclass(frozen=True, slots=True)
 class RunHistory:
-    """The operations and faults of one run."""
-
     log: OperationLog
     faults: Sequence[Fault] = ()
     """The injected faults and what undid them, in order."""

@@ -1,7 +1,6 @@
 """Finds the writes that an election left stalled long after other writes succeeded again. Pure.
 
-A follower holds the writes that it forwarded to the dead leader until they time out: 7 s on etcd, while the new leader
-serves after one or two.
+A follower keeps forwarded writes waiting for the dead leader: 7 s on etcd, while the new leader serves after 1 or 2 s.
 """
 
 from __future__ import annotations
@@ -34,7 +33,6 @@ class StalledWriteCounter:
         """Set when no write is in flight any more: nothing is left to wait for."""
 
     def with_stalled_writes(self, election: Election) -> Election:
-        """Return the election with the stalled writes that have ended so far."""
         if election.first_write_s is None:
             return election
         again = election.origin + election.first_write_s

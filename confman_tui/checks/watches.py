@@ -164,7 +164,6 @@ class _DeliveryAudit:
 
 
 def check_watches(history: RunHistory) -> Finding | None:
-    """Return the finding on a run's watches, or None if it had none."""
     delivery, times = _DeliveryAudit(history), WatchTimes()
     if not delivery.watchers:
         return None

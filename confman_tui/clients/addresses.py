@@ -103,7 +103,6 @@ def port_of(node: str) -> int:
 
 
 def host_of(node: str) -> str:
-    """Return the host of a normalised base URL, without IPv6 brackets."""
     return node.partition("://")[2].rpartition(":")[0].strip("[]")
 
 
@@ -126,8 +125,7 @@ def parse_nodes(text: str) -> tuple[str, ...]:
 
 
 def default_nodes(endpoint: str) -> tuple[str, ...]:
-    """Return a URL on the endpoint's host for each default port of the system that uses the endpoint's port. Raise
-    UsageError if that is no system's default port."""
+    """Return the endpoint's host with all default ports of the system that its port implies, or raise UsageError."""
     endpoint = parse_node(endpoint)
     base = endpoint.rpartition(":")[0]
     for system in SYSTEMS.values():

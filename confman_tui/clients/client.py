@@ -1,7 +1,4 @@
-"""The asyncio client for a cluster's namespaces, keys, status and members.
-
-`confman_tui.systems` builds the requests, and `confman_tui.clients.exchange` sends them.
-"""
+"""The asyncio client for a cluster's namespaces, keys, status and members. `systems` builds its requests."""
 
 from __future__ import annotations
 
@@ -132,7 +129,6 @@ class ClusterClient:
         return self._exchange.credentials.account
 
     def set_aliases(self, others: Mapping[str, str]) -> None:
-        """Follow redirects to these other names of the nodes, too. The mapping may keep growing."""
         self._exchange.aliases = others
 
     async def aclose(self) -> None:
@@ -145,7 +141,7 @@ class ClusterClient:
         await self.aclose()
 
     def __repr__(self) -> str:
-        return f"<ConfmanClient for {', '.join(self.nodes) or 'any node'}>"
+        return f"<ClusterClient for {', '.join(self.nodes) or 'any node'}>"
 
     # Namespaces
 
@@ -263,11 +259,8 @@ class ClusterClient:
         return count
 
     async def status(self, node: str) -> Status:
-        """Request a node's status.
-
-        Raise UnknownSystemError if another kind of server responds, and RejectedError if the node requires a login or
-        reports impossible values.
-        """
+        """Request a node's status. Raise UnknownSystemError for another kind of server, and RejectedError if the node
+        requires a login or reports impossible values."""
         try:
             reader = self.system.status_reader() if self.system.facts.is_plugin else self.system
             while True:
@@ -322,10 +315,7 @@ class ClusterClient:
         return found
 
     async def require_leader(self, node: str) -> None:
-        """Raise NoLeaderError unless the node reports that it is the leader and ready.
-
-        Until then, a restarted leader serves reads from only the part of its log that it has applied.
-        """
+        """Raise NoLeaderError unless the node leads and is ready: until then, it reads from a partly applied log."""
         status = await self.status(node)
         if not (status.leads and status.ready):
             raise NoLeaderError(f"{self._short_names.get(node, node)} is not the leader")
@@ -391,7 +381,6 @@ class ClusterClient:
     async def stream_lines(
         self, node: str, request: Request, limit: int = bounds.MAX_BUFFERED_BYTES
     ) -> AsyncGenerator[bytes]:
-        """Yield the messages of a streaming call, one line each, until the node ends the call."""
         try:
             async with self._exchange.stream_lines(node, request, limit) as (opened, lines):
                 if opened.response.status_code != 200:

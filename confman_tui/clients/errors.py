@@ -67,11 +67,8 @@ RETRYABLE: Final = (NoLeaderError, NotReplicatedError, UnreachableError)
 
 @dataclass(frozen=True, slots=True)
 class WriteAttempt:
-    """The outcome of one write."""
-
     outcome: WriteOutcome
     detail: str
-    """Why the write failed; empty if it was acknowledged."""
     node: str
     status: int | None
     """The last response's HTTP status; None without a response."""

@@ -1,7 +1,4 @@
-"""Sends one request to a node and reads its response, within limits on size, time and redirects.
-
-`confman_tui.clients.policy` decides on redirects and logins.
-"""
+"""Sends one request to a node and reads its response, within limits on size, time and redirects (`policy`)."""
 
 from __future__ import annotations
 
@@ -111,10 +108,8 @@ class RequestSender:
     async def stream(
         self, node: str, request: Request, limit: int
     ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes]]]:
-        """Open a response and its body's blocks, using one ``concurrency`` slot until the context ends.
-
-        If the status is not 200, the caller must use `read_error_response`.
-        """
+        """Open a response and its body's blocks, using one ``concurrency`` slot. Unless 200, use
+        `read_error_response`."""
         async with self._slots:
             async with asyncio.timeout(self._connect_s + self._timeout_s):
                 opened = await self._open(node, request, bounds.MAX_ERROR_BYTES)

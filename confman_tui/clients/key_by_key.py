@@ -34,7 +34,8 @@ class WrittenKeys:
 
 
 class KeyByKeyClient(ClusterClient):
-    """A client that takes a namespace to be the keys that the plug-in lists plus those that this session wrote."""
+    """A plug-in's client, for which a namespace is the keys that the plug-in lists plus those that this session
+    wrote."""
 
     system: PluginSystem
     key_by_key = True

@@ -22,8 +22,7 @@ _LEADER_CHECK_INTERVAL_S = 0.1
 _GRACE_S = 0.4
 _INITIAL_CONCURRENCY = 4
 _FAST_RESPONSE_S = 1.0
-"""Each item done within this time raises the concurrency by one. Under full concurrency from the start, a slow cluster
-would time out on every request."""
+"""Each item done this fast raises the concurrency by one; starting at the maximum would swamp a slow cluster."""
 
 
 class StoppedError(Exception):
@@ -115,8 +114,7 @@ class LeaderRequests:
     async def for_each(self, items: Iterable[T], work: Callable[[T], Awaitable[None]], concurrency: int) -> None:
         """Do ``work`` for each item, up to ``concurrency`` at a time. The first error cancels all and is raised.
 
-        After a stop, work in progress gets a moment to finish, so that its outcome is known; then StoppedError is
-        raised.
+        After a stop, work in progress gets a moment to finish, so that its outcome is known; then raises StoppedError.
         """
         rest = iter(items)
         stopped = False

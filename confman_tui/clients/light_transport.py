@@ -84,7 +84,7 @@ class _Connection(asyncio.Protocol):
 
     def on_message_begin(self) -> None:
         if self._response is not None and self._response.done():
-            self.close()  # a second answer to one request
+            self.close()  # a second response to one request
 
     def on_header(self, name: bytes, value: bytes) -> None:
         if not self._in_body:  # trailers say nothing that matters here
@@ -101,15 +101,14 @@ class _Connection(asyncio.Protocol):
         if status < 100:
             self._fail(httpx.RemoteProtocolError(f"status {status}"))
         elif status < 200:
-            self._clear()  # an interim answer, which the real one follows
+            self._clear()  # an interim response, which the real one follows
         else:
             self._complete_response(reusable=self._parser.should_keep_alive())
 
     # -- requests
 
     async def send(self, request: bytes) -> httpx.Response:
-        """Send a request and wait for the whole response, or raise httpx.HTTPError. Cancelling closes the
-        connection."""
+        """Send a request and return the whole response, or raise httpx.HTTPError. Cancelling closes the connection."""
         assert self._transport is not None
         if self._failure is not None:
             raise self._failure  # it was closed before the request
@@ -196,7 +195,7 @@ class LightTransport(httpx.AsyncBaseTransport):
                             server_hostname=host if secure else None,
                         )
                     except OSError as error:
-                        failure = failure or error  # the first address is the one that answered last
+                        failure = failure or error  # the first address is the one that last worked
                     else:
                         self._first_address_index[node] = place
                         return connection

@@ -54,7 +54,6 @@ class NodeNames:
 
     @property
     def has_swapped_addresses(self) -> bool:
-        """Whether some node calls itself by another configured node's address."""
         return not self._nodes.isdisjoint(self.aliases)
 
     def learn(self, name: str, node: str, *, sure: bool = False) -> None:

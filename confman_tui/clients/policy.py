@@ -31,8 +31,6 @@ _TRANSIENT: Final = (Meaning.NO_LEADER, Meaning.NOT_REPLICATED, Meaning.BUSY)
 
 
 class NextAction(Enum):
-    """What a client does after a response."""
-
     FINISH = auto()
     FOLLOW = auto()
     """Send the request to `RequestPolicy.node`."""
@@ -95,7 +93,6 @@ class Credentials:
         return Login(request, self._last_login - at)
 
     def finish_login(self, status: int, body: bytes) -> LoginRefusal | None:
-        """Take the token from the response to a login, or return why there is none."""
         assert self.account is not None
         if (outcome := self.system.outcome(status, body)).meaning is not Meaning.DONE:
             return self.back_off(status, body, outcome)
@@ -108,7 +105,6 @@ class Credentials:
         return None
 
     def back_off(self, status: int, body: bytes, outcome: Outcome) -> LoginRefusal:
-        """Pause logins because of this response."""
         at = self._clock()
         self._refusal = LoginRefusal(status, body, outcome._replace(not_done=True))
         if outcome.meaning in _TRANSIENT:
@@ -136,7 +132,6 @@ class RequestPolicy:
         self._logged_in = False
 
     def next_action(self, sent: Mapping[str, str], status: int, location: str, body: bytes) -> NextAction:
-        """Decide what follows this response. ``sent`` are the `Credentials.headers` that the request carried."""
         # Some stores name their leader with a 301 or 302. The request is repeated there unchanged.
         if status in FOLLOWED_STATUSES or (status in (301, 302) and self._credentials.system.facts.is_plugin):
             target = self._target_of(location, self.node)

@@ -7,7 +7,6 @@ class PollKind(StrEnum):
     """How one poll of a node's status ended."""
 
     ANSWER = "answer"
-    """A valid status response of the expected system."""
     REFUSED = "refused"
     RESET = "reset"
     """The connection was closed or reset before the response was complete, or a proxy can't reach the node."""

@@ -44,7 +44,6 @@ class NodeResponse:
 
 
 def error_of(response: NodeResponse, name: str, system: System) -> ClusterError:
-    """Return the error for an unexpected response. ``name`` is the node's name in the message."""
     meaning, _, text = response.outcome
     if meaning not in _ERRORS and (response.status >= 500 or response.status == 429):
         text = text or printable_line(response.body[:1024].decode("utf-8", "replace")) or "no reason given"

@@ -37,7 +37,7 @@ class TlsOptions:
     insecure: bool = False
     """Check no certificates: anyone between the program and the nodes can read the API key."""
     cert_file: str | None = None
-    """Absolute path of this program's own certificate, in PEM, for nodes that ask for one."""
+    """Absolute path of this program's own certificate, in PEM, for nodes that require one."""
     key_file: str | None = None
     """Absolute path of the private key; None: it is in ``cert_file``."""
     server_name: str | None = None
@@ -66,10 +66,7 @@ def needs_tls(nodes: Iterable[str]) -> bool:
 
 
 def make_context(options: TlsOptions, kind: type[ssl.SSLContext] = ssl.SSLContext) -> ssl.SSLContext:
-    """Make a TLS context of class ``kind`` (gevent has its own), or raise UsageError for an unusable file.
-
-    Reading this machine's CAs takes some 20 ms, so share the context.
-    """
+    """Make a context of class ``kind`` (gevent has its own), or raise UsageError. Takes some 20 ms, so share it."""
     context = kind(ssl.PROTOCOL_TLS_CLIENT)
     _HTTP2_CONTEXT_FACTORIES[context] = cache(partial(make_context, options, kind))
     if options.server_name is not None:
@@ -111,7 +108,6 @@ def plain_context() -> ssl.SSLContext:
 
 
 def context_for(nodes: Iterable[str], options: TlsOptions) -> ssl.SSLContext:
-    """Return `make_context`'s result if any node uses TLS, and otherwise `plain_context`'s."""
     return make_context(options) if needs_tls(nodes) else plain_context()
 
 
@@ -190,7 +186,7 @@ _NOT_TLS = ("", "wrong version number", "record layer failure", "packet length t
 
 
 def tls_failure(error: ssl.SSLError) -> str:
-    """Describe a TLS failure, in words that can follow the node's name."""
+    """Describe a TLS failure, as text that can follow the node's name."""
     if not isinstance(error, ssl.SSLCertVerificationError):
         reason = (error.reason or "").replace("_", " ").lower()
         if "certificate expired" in reason:

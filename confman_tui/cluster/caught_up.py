@@ -1,8 +1,6 @@
 """Decides which nodes have caught up with the cluster, why others have not, and how long to wait for them. Pure.
 
-A node has caught up when it is ready, names the cluster's leader and is in its term.
-
-A node that has not caught up may answer reads with old data, so a missing write on it proves nothing.
+A caught-up node is ready and names the leader in its term. On any other node, a missing write proves nothing.
 """
 
 from __future__ import annotations

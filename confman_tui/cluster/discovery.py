@@ -26,8 +26,6 @@ class MixedClustersError(UsageError):
 
 @dataclass(slots=True)
 class _EndpointReport:
-    """One endpoint's status and member list."""
-
     endpoint: str
     status: Status | None = None
     listed: MemberList | None = None

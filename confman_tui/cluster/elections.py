@@ -22,7 +22,7 @@ class Fault:
     amount: float | None = None
     """Seconds that messages are late (`FaultKind.SLOW`), or the share of them that is lost (`FaultKind.LOSE`)."""
     command: FaultCommand | None = field(default=None, compare=False)
-    """None: this program did it itself, at once."""
+    """None if this program caused the fault directly, without a user's command."""
     peer: str = ""
     """The other end of a partition, also on the `FaultKind.HEAL` that ends it."""
 
@@ -36,9 +36,9 @@ class WriteWindow:
     """A period in which no write was acknowledged."""
 
     start: float
-    """The last acknowledgement before."""
+    """The last acknowledgement before the window."""
     end: float | None
-    """The first acknowledgement after; None while it lasts."""
+    """The first acknowledgement after the window; None while it lasts."""
     uncertainty_s: float
     """Half the range between the lower and upper bound of `seconds`; see `outage_bounds`."""
     intended: int = 0
@@ -61,17 +61,15 @@ class WriteWindow:
 
 
 class ElectionCause(StrEnum):
-    """Why a leader was replaced."""
-
     INJECTED = "injected"
     """An injected fault: `Election.fault`."""
     NODE_GONE = "node_gone"
     """Without an injected fault, the old leader died, hung or lost its quorum."""
     SPURIOUS = "spurious"
-    """No fault: the old leader was alive and answering while another was elected. A heartbeat was late or lost."""
+    """No fault: the old leader kept responding while another was elected. A heartbeat was late or lost."""
     UNKNOWN = "unknown"
     TRANSFER = "transfer"
-    """The old leader handed over, because someone else asked it to or stopped it gracefully."""
+    """The old leader handed over, because someone else requested a transfer or stopped it gracefully."""
     PARTITION = "partition"
     """The old leader kept responding to us, but was cut off from the other members."""
 
@@ -108,7 +106,7 @@ class Election:
     without_writes_s: float | None
     """The write downtime, ± ``write_uncertainty_s``; None if too short to count."""
     uncertainty_s: float
-    """Of the steps seen by polling."""
+    """The uncertainty of the steps that were seen by polling."""
     write_uncertainty_s: float
     detected_s: float | None = None
     """Until a poll's response or timeout revealed the loss that `lost_s` dates."""
@@ -126,13 +124,12 @@ class Election:
     stuck_writes: int = 0
     """Stalled requests: writes still pending more than a second after other writes succeeded again."""
     stuck_s: float = 0.0
-    """The longest duration of a stalled write, whatever its outcome."""
     stuck_on: str | None = None
     """The nodes on which writes stalled, separated by spaces."""
     cause: ElectionCause | None = None
     """None: nobody was elected (yet), or the run was saved by a version that did not determine causes."""
     evidence: str = ""
-    """What speaks for the cause, in words."""
+    """The evidence for the cause, as text."""
     transfer: bool = False
     """Whether the old leader handed over, whoever caused that."""
     client_stall_s: float | None = None

@@ -12,7 +12,6 @@ class FaultCommand:
     line: str
     """For display, without secrets."""
     returned: float | None = None
-    """When the command exited."""
     seen: float | None = None
     """When its effect was first seen."""
     problem: str = ""

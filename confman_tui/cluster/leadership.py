@@ -1,8 +1,7 @@
 """Tells the leader from stale leaders by the responses of all nodes. No I/O.
 
-The rules follow real responses (CONFMAN.md, "What it says around an election"). A response counts for the time when its
-poll was sent. Followers name a dead leader for seconds, and the next leader before it serves, so a node leads only once
-it says so itself.
+A response counts for the time when its poll was sent. Followers name a dead leader for seconds, and the next leader
+before it serves, so a node leads only once it says so itself.
 
 A resumed or cut-off leader still claims to lead, even in its successor's term; it does not if too many nodes, polled
 later, don't follow it. A cut-off node raises its term alone, so a leader counts while a majority names it in its term,
@@ -54,7 +53,7 @@ class ClusterRecord:
         self._proven_until = 0.0
         """When the response came that proved `proven_term`."""
         self._lower_since: float | None = None
-        """Since when a majority has answered in lower terms."""
+        """Since when a majority has reported lower terms."""
         self.leader: str | None = None
         self.leader_term = -1
         self.leader_since = 0.0
@@ -81,7 +80,7 @@ class ClusterRecord:
         leader = node.leader_id
         if leader is None or node.raft_id is None or "://" in leader:
             return self.names.match(leader) or leader
-        # An endpoint that has never told its ID is known by the URL that its member advertises.
+        # An endpoint that has never reported its ID is known by the URL that its member advertises.
         advertised = self.nodes.get(self._endpoints.get(leader) or "")
         unheard = advertised.url if advertised is not None and advertised.raft_id is None else None
         return self.names.match(leader) or unheard or self._labels.get(leader) or f"member {leader}"
@@ -133,15 +132,14 @@ class ClusterRecord:
         return 0 <= poll.sent - node.premature_since < _TERM_LAG_S
 
     def take(self, poll: Poll) -> bool:
-        """Record a poll that is `verdict_from_reasons`; return True if all earlier knowledge was of a cluster that is
-        gone."""
+        """Record a poll that is `in_order`; return True if it shows that the cluster was restored or recreated."""
         node = self.nodes[poll.node]
         node.poll = poll
         node.failing_since = None if node.responding else node.failing_since or poll.answered
         if poll.kind is not PollKind.ANSWER:
             node.named_leader, node.named_leader_and_term = None, (None, -1)
             if poll.kind is PollKind.REFUSED:
-                # No process listens: the next one to answer is a new one, which remembers no leadership.
+                # No process listens: the next one to respond is a new one, which remembers no leadership.
                 node.claimed_term, node.claim_jumped_term = None, False
                 self._all_were_down = self._all_were_down or all(
                     one.poll is not None and one.poll.kind is PollKind.REFUSED for one in self.nodes.values()
@@ -168,7 +166,6 @@ class ClusterRecord:
         return forgotten
 
     def _take_names(self, node: NodeRecord, poll: Poll) -> None:
-        """Learn what the node calls itself, and see which node it names as leader."""
         names = self.names
         if poll.own_name is not None and poll.own_name != node.raft_id:
             if node.raft_id is not None and names.aliases.get(node.raft_id) == node.url:
@@ -232,7 +229,6 @@ class ClusterRecord:
     # Who leads
 
     def follower_count(self, node: NodeRecord) -> int:
-        """Count the other voters that name this node as leader in its term."""
         return sum(
             1
             for other in self._voters
@@ -268,7 +264,7 @@ class ClusterRecord:
             return False
         if node.claim_jumped_term:
             # For some milliseconds, a resumed leader can say "leader" with the new leader's term. So the claim counts
-            # only after a second poll, sent after the first answer, if no node names another leader.
+            # only after a second poll, sent after the first response, if no node names another leader.
             return node.polled_after(node.jump_seen_at) and not self.contested(node)
         return True
 

@@ -27,7 +27,6 @@ class Membership:
     unreadable: str = ""
     """Why the member list could not be read, on a system that has one."""
     removed: tuple[str, ...] = ()
-    """Endpoints whose member was removed for good."""
     proxies: tuple[str, ...] = ()
     """Endpoints that forward requests and are not members: Consul client agents, and `balancers`."""
     unidentified: tuple[str, ...] = ()
@@ -37,7 +36,6 @@ class Membership:
 
     @classmethod
     def assumed(cls, endpoints: Sequence[str], unreadable: str = "") -> Membership:
-        """Return a membership in which these endpoints are the voters."""
         members = tuple(Member(url, full_name(url), url, client_urls=(url,), endpoint=url) for url in endpoints)
         return cls(tuple(endpoints), members, unreadable=unreadable)
 
@@ -98,7 +96,6 @@ class Membership:
         return tuple(url for url in self.endpoints if url not in (*learners, *self.removed, *self.unidentified))
 
     def member(self, label: str | None) -> Member | None:
-        """Return the member with this endpoint or `Member.label`."""
         return next((member for member in self.members if member.label == label), None)
 
     def votes(self, endpoints: Iterable[str]) -> int:

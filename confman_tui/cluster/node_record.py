@@ -32,7 +32,7 @@ class NodeRecord:
     void_term: int | None = None
     """The term in which it stayed when the other nodes' terms were reset."""
     raft_id: str | None = None
-    """What it last called itself, on systems whose nodes say so."""
+    """The ID that the node last reported for itself, on systems whose nodes do."""
     premature_since: float | None = None
     """Since when it has named a second leader for one term."""
     failing_since: float | None = None

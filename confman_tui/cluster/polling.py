@@ -88,7 +88,6 @@ class _ProcessStalledError(Exception):
 
 
 def _reject_bad_response(status: int, headers: httpx.Headers, body: bytes) -> None:
-    """Raise `_BadResponseError` if the response is too large, compressed or a redirect."""
     if len(body) > MAX_HEALTH_BYTES:
         raise _BadResponseError(f"answers with more than {format_size(MAX_HEALTH_BYTES)}")
     if compression := compression_of(headers):
@@ -98,8 +97,6 @@ def _reject_bad_response(status: int, headers: httpx.Headers, body: bytes) -> No
 
 
 class _NodePoller:
-    """Polls one node."""
-
     def __init__(
         self,
         node: str,
@@ -170,11 +167,11 @@ class _NodePoller:
             was_connected, self._connected = self._connected, False
             self.reset_reader()
             # If a node has closed the persistent connection (because it was idle, killed or restarted), that says
-            # nothing about its present state. The question can be repeated, and a new connection shows the state.
+            # nothing about its present state. The request can be repeated, and a new connection shows the state.
             if isinstance(error, _ProcessStalledError) or (was_connected and requests == 1 and kind is PollKind.RESET):
                 return await self.poll()
             return Poll(self._node, sent, self._clock(), kind, detail=detail, requests=requests)
-        # only a node that is this system, and asks for it, gets the key or a token
+        # only a node that is this system, and requires a login, gets the key or a token
         wanted = poll.kind is PollKind.WRONG and self._system.outcome(status, body).meaning in UNKNOWN_CLIENT
         if wanted and self._identify is not None and sent >= self._identified + MIN_LOGIN_INTERVAL_S:
             with contextlib.suppress(httpx.HTTPError, TimeoutError, ClusterError):
@@ -249,7 +246,6 @@ class Poller:
                 self._tasks.append(asyncio.create_task(self._watch(node, place), name=f"poll {node}"))
 
     def skip(self, node: str) -> None:
-        """Leave out this node's next poll, unless the interval changes first."""
         self._skipped.add(node)
 
     @property

@@ -20,7 +20,6 @@ PROBE_IDLE_S = 1.0
 """Between probe writes in normal mode while no run is in progress."""
 FAST_PROBE_S = 0.05
 HEALTHY_FOR_S = 3.0
-"""How long the cluster must be healthy before fast mode ends."""
 LATE_POLL_S = 0.2
 """A poll that takes longer is a sign of trouble."""
 LATE_WRITE_S = 0.2
@@ -71,7 +70,6 @@ class WatchUse:
 
     pace: WatchPace
     polls: int = 0
-    """Health polls, of all nodes together."""
     probe_writes: int = 0
     alert_s: float = 0.0
     """The time spent polling in fast mode."""
@@ -103,7 +101,6 @@ class PollingMode:
     def __init__(self, at: float) -> None:
         self.fast = True
         self.reason = "nothing is known yet"
-        """What started the current or last period of fast polling."""
         self._last_trouble_at = at
         self._healthy_since: float | None = None
         self._starting = True
@@ -126,7 +123,7 @@ class PollingMode:
         before, self._last_poll_succeeded[poll.node] = self._last_poll_succeeded.get(poll.node, True), answered
         if changed and not (self._starting and answered):
             return self.report_trouble(poll.answered, f"{poll.node}: {_format_change(poll)}")
-        # a node that was already away is no news, one that answered until now is
+        # only a node's first failed poll is a sign of trouble
         if before and not answered:
             return self.report_trouble(poll.answered, f"{poll.node}: {poll.detail or poll.kind.value}")
         if answered and poll.answered - poll.sent > LATE_POLL_S:
@@ -134,7 +131,6 @@ class PollingMode:
         return False
 
     def on_late_poll(self, node: str, at: float) -> bool:
-        """Record that a poll has been pending for `LATE_POLL_S`; return whether this started fast mode."""
         return self._last_poll_succeeded.get(node, True) and self.report_trouble(at, f"{node}: no answer yet")
 
     def tick(self, at: float, view: ClusterView, started: float, acknowledged: float) -> bool:

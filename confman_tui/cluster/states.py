@@ -22,7 +22,6 @@ class MemberCheck:
     """The result of a linearizable read through one node."""
 
     at: float = 0.0
-    """When it was sent."""
     responded_at: float = 0.0
     """When the node last responded to a check, or to the poll that started one."""
     serves: bool | None = None
@@ -34,9 +33,9 @@ class ListedVoters:
     """The voters according to one node."""
 
     at: float = 0.0
-    """When it was asked; 0 until the first request has ended."""
+    """When the list was requested; 0 until the first request has ended."""
     raft_ids: tuple[str, ...] = ()
-    """Empty if it did not tell."""
+    """Empty if the node did not report them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +56,7 @@ class Poll:
     """The leader that the node names, normalised to a base URL."""
     term: int | None = None
     detail: str = ""
-    """What went wrong, in words, as plain text (may hold a node's text: never show it as markup)."""
+    """What went wrong, as plain text (may hold a node's text: never show it as markup)."""
     own_name: str | None = None
     """The node's own address or ID, if it reports one, in the same form as ``leader``."""
     requests: int = 1
@@ -72,7 +71,7 @@ class Poll:
     response: Poll | None = None
     """If the endpoint is a load balancer: the poll as attributed to the member that responded."""
     listed: ListedVoters | None = None
-    """The node's latest, on systems that list their members."""
+    """The node's latest list of voters, on systems that list their members."""
 
 
 class NodeState(StrEnum):
@@ -93,14 +92,13 @@ class NodeState(StrEnum):
     REMOVED = "removed"
     """Its member was removed from the cluster, so nothing is expected of it."""
     FOLLOWER_OF_DEAD = "follower_of_dead"
-    """Ready, and names a leader that does not answer or no longer leads."""
+    """Ready, and names a leader that does not respond or no longer leads."""
     STALE_LEADER = "stale_leader"
     """Says that it leads, in a term lower than the highest seen."""
     NOT_READY = "not_ready"
-    """Responds, but knows no leader."""
     REFUSED = "refused"
     SILENT = "silent"
-    """Accepts connections but does not answer."""
+    """Accepts connections but does not respond."""
     NOT_CONFMAN = "not_confman"
     WRONG = "wrong"
     """Responds in the system's format with impossible values, or fails in any other way."""
@@ -116,12 +114,10 @@ FAILED_POLL_STATES: dict[PollKind, NodeState] = {
     PollKind.WRONG: NodeState.WRONG,
     PollKind.ERROR: NodeState.WRONG,
 }
-"""The node's state after a poll without a valid answer."""
 
 HEALTHY_STATES = frozenset({NodeState.LEADER, NodeState.FOLLOWER, NodeState.LEARNER, NodeState.PROXY})
 """The node takes part in the cluster: it leads, or follows a working leader."""
 FAILED_STATES = frozenset(FAILED_POLL_STATES.values())
-"""The node was polled and gave no valid answer."""
 NO_RESPONSE_STATES = FAILED_STATES | {NodeState.UNKNOWN, NodeState.REMOVED}
 """Nothing valid is known of the node: it failed, was removed, or was not polled yet."""
 SILENT_STATES = NO_RESPONSE_STATES - {NodeState.WRONG}
@@ -158,12 +154,9 @@ class NodeView:
     node: str
     state: NodeState = NodeState.UNKNOWN
     since: float | None = None
-    """Since when it has been in this state."""
     term: int | None = None
-    """The term of its last response."""
     ready: bool = False
     names_leader: str | None = None
-    """The leader that it reports."""
     latency_s: float | None = None
     """The duration of its last successful poll."""
     last_answer: float | None = None
@@ -182,7 +175,6 @@ class ClusterView:
     """The node that leads (says so, in the highest term seen), or None. It may be one that only its followers reach,
     and an unlisted one appears as its `Member.label`: send requests to `write_endpoint`."""
     term: int | None = None
-    """The highest term seen."""
     leader_since: float | None = None
     known_membership: Membership | None = None
     """None if nothing is known beyond `nodes`. Use `membership`."""
@@ -193,7 +185,6 @@ class ClusterView:
 
     @property
     def leader_is_unlisted(self) -> bool:
-        """Whether the leader is known only through its followers."""
         return self.leader is not None and all(view.node != self.leader for view in self.nodes)
 
     @property
@@ -203,7 +194,6 @@ class ClusterView:
 
     @property
     def changed_at(self) -> float:
-        """When the leader or a node's state last changed."""
         return max((self.leader_since or 0.0, *(view.since or 0.0 for view in self.nodes)))
 
     @property
@@ -214,7 +204,6 @@ class ClusterView:
         return next((url for url in self.ready if self.node(url).names_leader == self.leader), None)
 
     def node(self, url: str) -> NodeView:
-        """Return the view of one node; raises KeyError if it is not configured."""
         for view in self.nodes:
             if view.node == url:
                 return view
@@ -249,7 +238,6 @@ class ClusterView:
 
     @property
     def present(self) -> tuple[NodeView, ...]:
-        """`nodes` without those that were removed from the cluster."""
         return tuple(view for view in self.nodes if view.state is not NodeState.REMOVED)
 
     @property
@@ -267,7 +255,6 @@ class FactKind(StrEnum):
     """A node names itself but does not serve yet."""
     LEADER_SERVING = "leader_serving"
     ALL_AGREE = "all_agree"
-    """Every live node names the serving leader, in its term."""
     FOLLOWS_DEAD_LEADER = "follows_dead_leader"
     FORMER_LEADER = "former_leader"
     """A leader that came back or stepped down still names itself: it neither leads nor follows yet."""
@@ -275,7 +262,7 @@ class FactKind(StrEnum):
     SPLIT_CLAIM = "split_claim"
     """Two nodes claim to lead the same term."""
     LEADER_ELSEWHERE = "leader_elsewhere"
-    """All answering nodes follow a leader that is not one of the configured nodes. ``detail`` is its address."""
+    """All responding nodes follow a leader that is not one of the configured nodes. ``detail`` is its address."""
     NODE_DOWN = "node_down"
     NOT_ANSWERING = "not_answering"
     NODE_WRONG = "node_wrong"

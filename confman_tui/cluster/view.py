@@ -74,7 +74,6 @@ class ViewMachine:
 
     @property
     def agreed_since(self) -> float | None:
-        """Since when the nodes have agreed on `agreed_on`."""
         return self._agreed_since
 
     @property
@@ -136,7 +135,6 @@ class ViewMachine:
         return "nobody" if node is None else self._short.get(node, node)
 
     def _note_response(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
-        """Update the polled node's view, and emit a fact if the node began or ceased to respond."""
         before = node.view.state
         if poll.kind is PollKind.ANSWER:
             node.view = replace(
@@ -230,7 +228,7 @@ class ViewMachine:
                 self._stale.add(node.url)
             elif node.url not in self._stale:
                 superseded = node.term < known.proven_term
-                # The poll was sent before the higher term was known, so the answer does not contradict that term.
+                # The poll was sent before the higher term was known, so the response does not contradict that term.
                 if superseded and node.poll.sent <= known.proven_since:
                     continue
                 self._stale.add(node.url)
@@ -263,7 +261,7 @@ class ViewMachine:
             self._agreed_on, self._agreed_since = on, None if on is None else poll.sent
         agreed = on is not None and on == known.leader and term == known.leader_term
         if agreed and not self._agreed:
-            # An earlier poll can be the last to be answered, but nodes can't agree on a leader before it leads.
+            # An earlier poll can be the last to get a response, but nodes can't agree on a leader before it leads.
             at = min(max(poll.sent, known.leader_since), poll.answered)
             self._facts.append(Fact(FactKind.ALL_AGREE, at, on, self.leader_term, "", uncertainty_s, poll.answered))
         self._agreed = agreed

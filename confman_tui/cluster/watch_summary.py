@@ -22,14 +22,14 @@ class WatchSummary:
         """The time of the first view."""
         self.leader_ever_seen = False
         self.longest_leaderless_s = 0.0
-        """Of the periods that have ended."""
+        """Counts only the periods without a leader that have ended."""
         self.last_spurious_evidence = ""
         self.member_changes: tuple[Fact, ...] = ()
         self.health = HealthRecord()
         self._past_leaderless_s = 0.0
         self._leaderless_since: float | None = None
         self.causes: dict[float, ElectionCause] = {}
-        """By the election's origin, so that an election measured again counts once."""
+        """Each election's cause by its origin, so that an election measured again counts once."""
 
     def copy(self) -> WatchSummary:
         kept = copy(self)
@@ -40,7 +40,7 @@ class WatchSummary:
     def take(self, news: ClusterView | Fact | Election) -> None:
         match news:
             case ClusterView(leader=None) if any(node.state is NodeState.UNKNOWN for node in news.nodes):
-                pass  # the leader may not have been asked yet
+                pass  # the leader may not have been polled yet
             case ClusterView(leader=None) if not self.leader_ever_seen and _names_unlisted_leader(news):
                 pass  # the next poll confirms it
             case ClusterView(leader=None) if self._leaderless_since is None:
@@ -81,5 +81,4 @@ class WatchSummary:
 
 
 def _names_unlisted_leader(view: ClusterView) -> bool:
-    """Return whether a node follows an unlisted leader, which has a label instead of a URL."""
     return any(node.ready and node.names_leader and "://" not in node.names_leader for node in view.nodes)

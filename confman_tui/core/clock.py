@@ -10,10 +10,8 @@ Clock = Callable[[], float]
 
 
 def steady_clock() -> Clock:
-    """Return a monotonic clock in seconds since the epoch.
-
-    It is anchored to the wall clock once, so differences stay exact even if the wall clock is changed.
-    """
+    """Return a monotonic clock in epoch seconds, anchored to the wall clock once so that later changes have no
+    effect."""
     anchor = time.time() - time.monotonic()
     monotonic = time.monotonic
     return lambda: anchor + monotonic()

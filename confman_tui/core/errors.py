@@ -64,7 +64,6 @@ class ExitReason:
 
 
 def exit_code_of(reasons: Iterable[ExitReason]) -> int:
-    """Return the first code in `EXIT_ORDER` that one of the reasons has, or 0."""
     codes = {reason.code for reason in reasons}
     return next((code for code in EXIT_ORDER if code in codes), EXIT_OK)
 

@@ -31,8 +31,7 @@ def run(main: Coroutine[Any, Any, _Result]) -> _Result:
 
 
 async def in_daemon_thread(work: Callable[[], _Result]) -> _Result:
-    """Run a call that may hang, such as a DNS lookup, like `asyncio.to_thread`. After a cancellation, neither the loop
-    nor the program waits for the thread."""
+    """Run a call that may hang (a DNS lookup) like `asyncio.to_thread`, but never wait for it after a cancellation."""
     loop = asyncio.get_running_loop()
     ended: asyncio.Future[_Result] = loop.create_future()
 

@@ -67,7 +67,6 @@ def local_limit_of(error: BaseException) -> LocalLimit | None:
 
 
 def error_chain(error: BaseException) -> Iterator[BaseException]:
-    """Yield an error, its causes and contexts, and the members of exception groups, each once."""
     pending: list[BaseException | None] = [error]
     seen: set[int] = set()
     while pending and len(seen) < _MAX_CAUSES:
@@ -82,8 +81,8 @@ def error_chain(error: BaseException) -> Iterator[BaseException]:
 
 
 def check_threads(count: int) -> None:
-    """Raise RuntimeError unless this many more threads or processes are allowed. Some libraries abort the process when
-    they can't start one, which would leave data on the cluster."""
+    """Raise RuntimeError unless ``count`` more threads can start. Some libraries would abort, leaving data on the
+    cluster."""
     over, started = threading.Event(), []
     try:
         for _ in range(count):

@@ -29,7 +29,6 @@ def ensure_home() -> None:
 
 
 def config_file() -> Path:
-    """Return the settings file, which need not exist: ``$XDG_CONFIG_HOME/confman-tui/config.toml`` on Linux."""
     return platformdirs.user_config_path(APP, appauthor=False) / CONFIG_NAME
 
 
@@ -39,10 +38,8 @@ def state_dir() -> Path:
 
 
 def runtime_dir() -> Path:
-    """Return the folder for locks, which must not outlive the login.
-
-    Falls back to `state_dir` if XDG_RUNTIME_DIR is unset or belongs to another user, as after ``su``.
-    """
+    """Return the folder for locks: in XDG_RUNTIME_DIR, or `state_dir` if that is unset or another user's (after
+    ``su``)."""
     named = os.environ.get("XDG_RUNTIME_DIR")
     if not named:
         return state_dir()

@@ -16,10 +16,8 @@ _UNITS_PER_PERCENT = 10_000
 
 
 def nearest_rank(percent: float, count: int) -> int:
-    """Return the exact rank, from 1, of a percentile among ``count`` sorted values.
-
-    In floating point, 99.9 % of 1,000 values would be rank 1,000, and that of 100 million values one too high.
-    """
+    """Return a percentile's rank, from 1, among ``count`` sorted values. Floating point would be off by one at
+    times."""
     return max(1, -(-round(percent * _UNITS_PER_PERCENT) * count // (100 * _UNITS_PER_PERCENT)))
 
 
@@ -31,7 +29,6 @@ def percentile(values: Sequence[float], percent: float) -> float:
 
 
 def is_greatest(percent: float, count: int) -> bool:
-    """Return whether this percentile of ``count`` values is simply their maximum."""
     return count > 0 and nearest_rank(percent, count) == count
 
 

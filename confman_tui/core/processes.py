@@ -8,7 +8,6 @@ import psutil
 
 
 def exists(pid: int) -> bool:
-    """Return whether a process with this pid exists, whoever owns it."""
     if pid <= 0:
         return False  # to the system, these name groups of processes
     try:

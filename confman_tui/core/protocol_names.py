@@ -4,5 +4,4 @@ ETCD_PROTOCOLS = {"http": "HTTP (etcd's JSON gateway)", "grpc": "gRPC"}
 
 
 def protocol_remark(name: str) -> str:
-    """Return the remark on a run that used the protocol with this name."""
     return f"protocol: {name}"

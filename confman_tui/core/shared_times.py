@@ -37,12 +37,10 @@ class SharedWriteTimes:
 
     @property
     def started(self) -> float:
-        """When the latest write was started."""
         return self._get(0)
 
     @property
     def acknowledged(self) -> float:
-        """When the latest acknowledgement arrived."""
         return self._get(1)
 
     @property

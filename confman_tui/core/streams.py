@@ -20,11 +20,8 @@ CONSOLE_ENCODING = "utf_8_console"
 
 
 def open_missing_streams() -> None:
-    """Open the null device for each standard stream that was closed (``2>&-``).
-
-    Otherwise the next socket would get the stream's descriptor, and text that a library writes to "stderr" would be
-    sent to a node.
-    """
+    """Open the null device for each closed standard stream (``2>&-``), or a socket would get its descriptor and its
+    output."""
     for number in range(3):
         try:
             os.fstat(number)
@@ -112,10 +109,8 @@ def check_terminal_supports_tui(environ: Mapping[str, str]) -> None:
 
 
 def write_result(text: str) -> None:
-    """Print a result on stdout. Raises UsageError if that fails, as on a full disk.
-
-    A reader that has left (``| head -1``, a closed terminal) is not an error.
-    """
+    """Print a result on stdout. Raises UsageError if that fails (a full disk), unless the reader has left (``|
+    head``)."""
     try:
         print(text, flush=True)
     except BrokenPipeError:

@@ -1,7 +1,4 @@
-"""Keeps a node from importing unused parts of its libraries, which would take a fifth of its start.
-
-Unnecessary once the libraries import them where they are used.
-"""
+"""Keeps a node from importing unused parts of its libraries, which would take a fifth of its startup time."""
 
 from __future__ import annotations
 

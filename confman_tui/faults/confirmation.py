@@ -69,6 +69,5 @@ def _template(means: FaultMeans, kind: FaultKind) -> str:
 
 
 def confirmation_required_error(what: str, lines: Sequence[str], flags: str = "--yes") -> UsageError:
-    """Make the error that shows the commands of ``what`` instead of running them."""
     listed = "".join(f"  {line}\n" for line in lines)
     return UsageError(f"nothing was done yet. {what} would run, in this order:\n{listed}Add {flags} if that is right")

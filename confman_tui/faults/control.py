@@ -15,10 +15,8 @@ class FaultRefusedError(Exception):
 
 
 class NodeControl(Protocol):
-    """Injects faults. Methods are thread-safe, don't wait for effects, and raise `FaultRefusedError` if impossible.
-
-    A fault that is injected by a user's command returns that command.
-    """
+    """Injects faults. Methods are thread-safe, don't wait for effects, and raise `FaultRefusedError` if impossible. A
+    fault that is injected by a user's command returns that command."""
 
     def kill(self, node: str) -> FaultCommand | None: ...
 

@@ -52,10 +52,8 @@ class ExternalNodes(RefusesLinkFaults):
         clock: Clock = now,
         member_of: Callable[[str], str] = lambda node: "",
     ) -> None:
-        """Restarted nodes log to ``node-{port}.log`` in ``log_folder``, if given. ``nodes`` are in the user's order.
-
-        ``name_of`` returns what a node calls itself, and ``member_of`` its name in the member list (empty if absent).
-        """
+        """Restarted nodes log to ``node-{port}.log`` in ``log_folder``. ``nodes`` are in the user's order. ``name_of``
+        returns what a node calls itself, and ``member_of`` its name in the member list (empty if absent)."""
         self._nodes = tuple(nodes)
         self._means = means
         self._log_folder = log_folder
@@ -76,10 +74,8 @@ class ExternalNodes(RefusesLinkFaults):
         atexit.register(self.close)
 
     def describe(self, node: str, kind: str = FaultKind.KILL, peer: str = "") -> str:
-        """Return the command, or the process that alone may be signalled from now on.
-
-        For a restart without a command, return the command line of the process that was ended.
-        """
+        """Return the fault's command, or the process that alone may be signalled from now on. For a restart without a
+        command, return the command line of the process that was ended."""
         if kind in self._means.commands:
             return self._redacted_command(FaultKind(kind), node, peer)
         if kind == FaultKind.RESTART:
@@ -199,7 +195,7 @@ class ExternalNodes(RefusesLinkFaults):
 
     def _placeholders(self, node: str) -> CommandTarget:
         member = self._members[node] = self._member_of(node) or self._members.get(node, "")
-        number = self._nodes.index(node) + 1 if node in self._nodes else 0  # see `FaultMeans.by_position`
+        number = self._nodes.index(node) + 1 if node in self._nodes else 0  # see `names_nodes_by_position`
         return CommandTarget(host_of(node), port_of(node), number, self._name_of(node), member)
 
     def _argv(self, kind: FaultKind, node: str, peer: str = "") -> tuple[str, ...]:

@@ -81,7 +81,7 @@ class FaultLog:
             self._leader_commit_index = vitals.commit_index or 0
 
     def observe(self, view: ClusterView) -> None:
-        """Advance all life cycles by the view after a poll."""
+        """Update all faults' life cycles from the view after a poll."""
         self.view = view
         if not self._watched:
             return
@@ -98,7 +98,6 @@ class FaultLog:
         self._watched = [cycle for cycle in self._watched if cycle.needs_observation(view.at)]
 
     def take_changes(self) -> Iterator[tuple[FaultCycle, FaultTransition]]:
-        """Yield and remove the queued changes, in order."""
         while self._changes:
             yield self._changes.popleft()
 
@@ -109,8 +108,7 @@ class FaultLog:
         return [cycle for cycle in self.unrecovered(node) if cycle.needs_undo]
 
     def unconfirmed(self) -> list[FaultCycle]:
-        """Return the kills and stops whose command succeeded without a visible effect yet: the process may still
-        end."""
+        """Return the kills and stops whose command succeeded without a visible effect: the process may still end."""
         return [cycle for cycle in self._watched if cycle.problem and cycle.needs_observation(self.view.at)]
 
     def down(self) -> list[str]:
@@ -124,7 +122,6 @@ class FaultLog:
         ]
 
     def member_name(self, node: str) -> str:
-        """Return the node's name in the cluster's member list; empty if it is not listed."""
         member = self.view.membership.member(node)
         return member.name if member and self.view.membership.reported and member.name != member.raft_id else ""
 

@@ -1,8 +1,5 @@
-"""Talks to the guard, a process that runs fault commands and undoes faults when we exit, even by SIGKILL.
-
-A lasting fault is registered with the guard before it is injected. When its standard input ends, the guard undoes the
-remaining faults and exits.
-"""
+"""Talks to the guard, a process that runs fault commands and undoes faults when we exit, even by SIGKILL. A lasting
+fault is registered before it is injected; when its standard input ends, the guard undoes all of them and exits."""
 
 from __future__ import annotations
 
@@ -25,7 +22,7 @@ from confman_tui.settings.fault_kinds import FaultKind
 
 MODULE = "confman_tui.faults.guard_process"
 ENDS_WITHIN_S = 30.0
-"""More than the guard needs to end all commands and to undo all faults."""
+"""How long to wait for the guard to end all commands and undo all faults."""
 
 
 class Begin(msgspec.Struct, frozen=True, tag=True):
@@ -56,7 +53,7 @@ class Task(msgspec.Struct, frozen=True, tag=True):
     """The fault that must be undone at the end from now on."""
     undo: Undo = Undo()
     ends: FaultKind | None = None
-    """The lasting fault that is over once this has succeeded."""
+    """The lasting fault that is over once this task has succeeded."""
     number: int = 0
     """Identifies the task in `Done`."""
 
@@ -96,7 +93,7 @@ class Guard:
         self._listener = threading.Thread()
         self._tasks: dict[int, tuple[Task, Future[str]]] = {}
         self._lasting_faults: dict[tuple[str, FaultKind], Task] = {}
-        """For the next guard, if this one is killed."""
+        """Registered again with a new guard process if the current one is killed."""
         self._failed_undos: list[UndoFailed] = []
         self._last_task_number = 0
         self._lock = threading.RLock()
@@ -112,7 +109,7 @@ class Guard:
                 return
             if self._listener.ident is not None:
                 self._listener.join()
-            # for its last words, if this program is killed
+            # for the guard's warnings, if this program is killed
             terminal = os.dup(STDERR)
             try:
                 self._process = process = start(MODULE, str(terminal), own_session=True, inherit=(terminal,))

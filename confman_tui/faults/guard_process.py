@@ -1,7 +1,5 @@
-"""The guard process, which runs fault commands on one thread per node; see `confman_tui.faults.guard`.
-
-Unlike other children it must outlive the program, so it ignores signals from a terminal or a user.
-"""
+"""The guard process, which runs fault commands on one thread per node; see `confman_tui.faults.guard`. Unlike other
+children it must outlive the program, so it ignores signals from a terminal or a user."""
 
 from __future__ import annotations
 
@@ -29,7 +27,7 @@ COMMAND_TIMEOUT_S = 30.0
 COMMAND_TIMEOUT_AT_EXIT_S = 5.0
 UNDO_ATTEMPTS_AT_EXIT = 3
 _CREATED_WITHIN_S = 2.0
-"""Two processes may compute different creation times if the clock was changed. A stray SIGCONT is harmless."""
+"""Tolerance for a process's creation time, which differs after a clock change. A stray SIGCONT is harmless."""
 _MAX_OUTPUT_CHARS = 200
 
 
@@ -52,7 +50,6 @@ class GuardProcess:
         self._sending = threading.Lock()
 
     def serve(self) -> None:
-        """Run tasks until standard input ends, then undo the remaining faults."""
         for message in incoming(STDIN, Begin | Task):
             if isinstance(message, Task):
                 node = self._nodes[message.node]
@@ -143,7 +140,6 @@ def _open_private(path: str, flags: int) -> int:
 
 
 def _last_line(output: IO[bytes]) -> str:
-    """Return a colon and the last line that a command printed; empty if there is none."""
     end = output.seek(0, os.SEEK_END)
     output.seek(max(0, end - 4096))
     lines = output.read().decode("utf-8", "replace").split("\n")

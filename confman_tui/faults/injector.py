@@ -78,7 +78,6 @@ class FaultInjector:
         return tuple(cycle.fault for cycle in self.log.awaiting_undo())
 
     def preview(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
-        """Return what a fault would do; raises FaultRefusedError if it is impossible or not allowed."""
         with self._lock:
             node, peer = self._node_and_peer(kind, node, peer)
             self._check(kind, node, peer)
@@ -118,7 +117,7 @@ class FaultInjector:
         return (peer, node) if swap else (node, peer)
 
     def command(self, kind: FaultKind, node: str, process: str = "", peer: str = "") -> str:
-        """Return the line of a confirmation for a fault or an undo; ``process``: the target of a signal."""
+        """Return the line that a confirmation shows for a fault or an undo; ``process``: the target of a signal."""
         if why := self.means.why_unsupported(kind):
             return f"# no {kind}: {why}"
         if kind in self.means.commands:
@@ -128,10 +127,8 @@ class FaultInjector:
         return f"{kind} {self.short_name(node)}" + f" ({process})" * bool(process)
 
     def check_commands(self, kind: FaultKind, node: str, peer: str = "") -> None:
-        """Raise FaultRefusedError if the command for this fault or its undo is incomplete or could hit another node.
-
-        Discovered members may share a host, and etcd's may share a name.
-        """
+        """Raise FaultRefusedError if the command for this fault or its undo is incomplete or could hit another node:
+        discovered members may share a host, and etcd's may share a name."""
         peer = self._node_and_peer(kind, node, peer)[1]
         for action in (kind, UNDONE_BY[kind]):
             if action not in self.means.commands:
@@ -162,10 +159,8 @@ class FaultInjector:
         keep_quorum: bool = True,
         peer: str = "",
     ) -> Fault:
-        """Inject a fault or an undo. Pass ``keep_quorum=False`` only if the user has asked to lose the quorum.
-
-        For ``by``, ``amount`` (None: the kind's default) and ``peer``, see `Fault`.
-        """
+        """Inject a fault or an undo. Pass ``keep_quorum=False`` only if the user chose to lose the quorum. For ``by``,
+        ``amount`` (None: the kind's default) and ``peer``, see `Fault`."""
         with self._lock:
             node, peer = self._node_and_peer(kind, node, peer)
             self._check(kind, node, peer)

@@ -25,13 +25,13 @@ _AFTER_FAILURE_S = 2.0
 _LATE_EFFECT_S = 60.0
 """A process that ends this long after a successful kill or stop command was still ended by us."""
 _SILENT_S = 1.0
-"""A shorter silence may be a busy node and confirms nothing."""
+"""How long a node must be unresponsive to confirm a fault; a shorter silence may be a busy node."""
 _SIGNAL_S = 0.1
 """How long a process may still respond after it was signalled."""
 
 
 class FaultTransition(Enum):
-    """A step in a life cycle that users are told about."""
+    """A step in a fault's life cycle that is reported to the user."""
 
     FINISHED = auto()
     CONFIRMED = auto()
@@ -54,7 +54,7 @@ class FaultTimeLimits:
 
 @dataclass(slots=True, eq=False)
 class FaultCycle:
-    """One fault on one node. Times are on the program's clock; None: not yet."""
+    """Tracks one fault on one node from request to recovery. Times are on the program's clock; None: not yet."""
 
     fault: Fault
     limits: FaultTimeLimits = FaultTimeLimits()
@@ -67,7 +67,7 @@ class FaultCycle:
     finished_at: float | None = None
     effect_at: float | None = None
     confirmed_by: str = ""
-    """``polls`` or, for what polls can't show, whatever applied it: ``command`` or ``program``."""
+    """What confirmed the effect: ``polls`` or, where polls can't show it, ``command`` or ``program``."""
     problem: str = ""
     """Why the fault counts as not injected."""
     undo: Fault | None = None
@@ -81,11 +81,11 @@ class FaultCycle:
     """The last log entry that was committed while the node was away; 0 if the system reports none."""
     caught_up_at: float | None = None
     recovered_at: float | None = None
-    """When it had caught up and, if it was a voter, voted again."""
+    """When the node had caught up and, if it was a voter, voted again."""
     behind: str = ""
-    """Why it has not recovered yet, such as ``not ready``."""
+    """Why the node has not recovered yet, such as ``not ready``."""
     overdue: str = ""
-    """Why it has not recovered, once the time limit has passed."""
+    """Why the node has not recovered, once the time limit has passed."""
     blocked: bool = False
     """Whether another of our faults prevents the recovery."""
     in_verdict: bool = False
@@ -152,7 +152,8 @@ class FaultCycle:
         self.undo_applied = undo.command is None and not problem
 
     def observe(self, view: ClusterView, lagging: bool = False) -> Iterator[FaultTransition]:
-        """Advance by the view after a poll; ``lagging``: the node has not applied the entries that it missed."""
+        """Update from the view after a poll, yielding transitions; ``lagging``: the node has not applied missed
+        entries."""
         command, node = self.fault.command, view.node(self.node)
         if self.finished_at is None and command is not None and command.returned is not None:
             self.finished_at = command.returned

@@ -30,7 +30,6 @@ _HIDDEN = "…"
 
 
 def format_command(arguments: Sequence[str]) -> str:
-    """Return a command line as one short line, with secrets redacted."""
     return printable_line(" ".join(redact_secrets(arguments)), _MAX_COMMAND_CHARS)
 
 
@@ -114,7 +113,6 @@ def listening_sockets() -> list[tuple[str, int, int | None]]:
 
 
 def _sockets_on_port(port: int) -> list[tuple[str, int | None]]:
-    """Return (address, pid) of every socket that listens on this port. Raises FaultRefusedError."""
     try:
         return [(address, pid) for address, at, pid in listening_sockets() if at == port]
     except OSError as error:
@@ -124,10 +122,8 @@ def _sockets_on_port(port: int) -> list[tuple[str, int | None]]:
 
 
 def find_listener(node: str) -> Listener:
-    """Return the one process of this user that listens on the node's loopback port.
-
-    Raises FaultRefusedError if there is not exactly one, or if it is this program or one of its ancestors.
-    """
+    """Return this user's process that listens on the node's loopback port. Raises FaultRefusedError if there is not
+    exactly one, or if it is this program or one of its ancestors."""
     port = port_of(node)
     if not is_loopback(node):
         raise FaultRefusedError(f"{node} is not on this machine's loopback, and faults stay on this machine")

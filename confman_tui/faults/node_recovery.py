@@ -13,7 +13,7 @@ class NodeRecovery:
 
     node: str
     at: float
-    """When it was resumed, healed or started again."""
+    """When the node was resumed, healed or restarted."""
     fault: FaultKind | None
     """The fault that it recovers from; None: its process had ended by itself."""
     by: str
@@ -21,11 +21,11 @@ class NodeRecovery:
     away_s: float | None = None
     """How long the fault had lasted."""
     answers_s: float | None = None
-    """Until it gave a valid response."""
+    """Seconds until the node gave a valid response."""
     follows_s: float | None = None
-    """Until it was ready, followed the leader and was in the leader's term."""
+    """Seconds until the node was ready and followed the leader in its term."""
     caught_up_s: float | None = None
-    """Until it followed and a read on it returned the newest value acknowledged before the read was sent."""
+    """Seconds until the node followed the leader and served a read that was not stale."""
     uncertainty_s: float = 0.0
     """Each step may have happened this much earlier: the longest time between two observations of the node."""
     dip_s: float | None = None
@@ -37,7 +37,7 @@ class NodeRecovery:
     writes_failed: int = 0
     """Writes sent during the recovery that failed or timed out."""
     election_s: float | None = None
-    """Until the leader was lost without another injected fault: the recovery caused an election or a stall."""
+    """Seconds until the leader was lost without another injected fault: the recovery caused an election or a stall."""
     new_leader: str | None = None
     """The leader after that, if known."""
     over: bool = False
@@ -45,10 +45,9 @@ class NodeRecovery:
 
     @property
     def total_s(self) -> float | None:
-        """Until the last step: `caught_up_s`, or `follows_s` if nothing was read."""
+        """Seconds until the last step: `caught_up_s`, or `follows_s` if nothing was read."""
         return self.follows_s if self.caught_up_s is None else self.caught_up_s
 
     @property
     def had_impact(self) -> bool:
-        """Whether the recovery caused a throughput dip, failed writes or an election."""
         return bool(self.dip_s or self.writes_failed or self.election_s is not None)

@@ -62,13 +62,8 @@ def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
 
 
 def risk_of_losing(health: ClusterHealth, endpoint: str, missing: Mapping[str, str]) -> str:
-    """Return why the voters that remain without one are not observed to be a working quorum; empty if they are.
-
-    Args:
-        health: with the evidence.
-        endpoint: of that voter; empty if all remain.
-        missing: see `unavailable`.
-    """
+    """Return why the voters other than ``endpoint`` (empty: all) are not observed to be a working quorum, or "".
+    ``missing`` comes from `unavailable`."""
     if health.contradictions:
         return health.contradictions[0].text
     others = [member for member in health.members if member.endpoint != endpoint]

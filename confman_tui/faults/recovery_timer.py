@@ -25,7 +25,7 @@ READS_LIMIT_S = 5.0
 ATTRIBUTION_WINDOW_S = 2.0
 """A throughput dip or an election that begins this soon after the last step is attributed to the recovery."""
 DIP_LIMIT_S = 30.0
-"""A longer dip counts as the new normal."""
+"""The longest dip that is measured; after that, the lower rate counts as normal."""
 LASTING_S = 0.5
 """A dip that ends this shortly before the latest data may continue."""
 _MAX_WRITES_PER_KEY = 64
@@ -124,7 +124,7 @@ class RecoveryTimer:
             if opened.steps_reported or poll.node != opened.recovery.node:
                 continue
             if poll.kind is PollKind.ANSWER and poll.answered >= opened.recovery.at:
-                # An answer to a poll sent before the fault ended shows that the node answers, not its present standing.
+                # A poll sent before the fault ended shows that the node responds, but not its current state.
                 if opened.responded_at is None:
                     opened.responded_at = opened.record_step(poll.answered, opened.last_poll_sent)
                 is_of_now = poll.sent >= opened.recovery.at
@@ -145,7 +145,7 @@ class RecoveryTimer:
     def _on_read(self, opened: _OpenRecovery, read: Operation) -> None:
         at, answered = opened.recovery.at, read.ok
         if answered and at <= read.end < (opened.responded_at or float("inf")):
-            # A read waits for its answer for longer than a poll, which a node that is starting may miss.
+            # A read waits for its response longer than a poll, which a node that is starting may miss.
             opened.responded_at = opened.record_step(read.end, opened.last_poll_sent)
         if read.start < at:
             return

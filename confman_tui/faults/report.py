@@ -27,11 +27,8 @@ def faults_finding(
     ended: float = inf,
     down: Sequence[str] = (),
 ) -> Finding | None:
-    """Check that every fault took effect and every node recovered; None for a run without faults.
-
-    ``skipped`` has a sentence for each fault that was due and never requested. ``ended`` is when the load ended, and
-    ``down`` comes from `FaultLog.down`.
-    """
+    """Check that every fault took effect and every node recovered; None without faults. ``skipped`` describes faults
+    that were due but never requested, ``ended`` is the load's end, and ``down`` is `FaultLog.down`."""
     if not cycles and not skipped:
         return None
     confirmed = sum(cycle.effect_at is not None for cycle in cycles)
@@ -87,7 +84,6 @@ def failed_to_recover(cycle: FaultCycle) -> bool:
 
 
 def leaderless_text(cycle: FaultCycle) -> str:
-    """Say why a fault was cut short."""
     outage = f"the cluster had no working leader for {cycle.leaderless_s:.0f} s"
     return f"{outage} while {cycle.node} was {PAST_TENSE[cycle.fault.kind]}, so the fault was cut short"
 

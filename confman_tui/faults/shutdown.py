@@ -14,10 +14,8 @@ _CHECK_EVERY_S = 0.02
 
 
 def shutdown_of(pid: int, alive: Callable[[], bool], clock: Clock = now) -> FaultCommand:
-    """Return a command that finishes when the process has exited, as ``systemctl stop`` does.
-
-    A server closes its port before it releases its data directory, so polls can't tell when it may be restarted.
-    """
+    """Return a command that finishes when the process has exited, as ``systemctl stop`` does. A server closes its port
+    before it releases its data directory, so polls can't tell when it may be restarted."""
     command = FaultCommand(f"kill -TERM {pid}")
 
     def wait() -> None:

@@ -31,10 +31,8 @@ class Dip:
 
 
 def dip_between(history: AckHistory, since: float, until: float, rate: float, before_s: float) -> Dip | None:
-    """Return the dip between two times, if any. All acknowledgements before ``until`` must be known.
-
-    ``rate`` is the writes per second over the ``before_s`` before ``since``.
-    """
+    """Return the dip between two times, if any; all acknowledgements before ``until`` must be known. ``rate`` is the
+    writes per second over the ``before_s`` before ``since``."""
     width = round(measuring_span_s(rate) * BINS_PER_SECOND)
     counts = [count for _, count in history.counts_per_bin(since, until)]
     earlier = [count for _, count in history.counts_per_bin(since - before_s, since)]
@@ -56,7 +54,6 @@ def _sliding_sums(counts: list[int], width: int) -> list[int]:
 
 
 def _largest_shortfall(counts: list[int], expected: float) -> tuple[int, int]:
-    """Return the range of bins [first, last) with the largest total shortfall."""
     best, found, missing, first = 0.0, (0, 1), 0.0, 0
     for at, count in enumerate(counts):
         if missing <= 0:

@@ -46,13 +46,11 @@ class Evidence:
 
     @property
     def span(self) -> tuple[float, float]:
-        """The earliest and the latest time of the bars. Needs at least one bar."""
         times = [at for bar in self.bars for at in (bar.start, bar.end)]
         return min(times), max(times)
 
     @property
     def zero(self) -> float:
-        """The time from which the axis counts."""
         return self.span[0] if self.origin is None else self.origin
 
     def time_text(self, at: float) -> str:

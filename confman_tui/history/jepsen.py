@@ -38,10 +38,10 @@ class _Event(msgspec.Struct, gc=False):
 
 
 class ParsedHistory:
-    """The operations of a history file. Times are line numbers, nodes are processes, and values index `values`."""
+    """A parsed history file: times are line numbers, nodes are processes, values index `values`. Raises
+    MalformedHistoryError."""
 
     def __init__(self, lines: Iterable[bytes]) -> None:
-        """Parse the lines. Raises MalformedHistoryError."""
         self.registers: dict[str, list[Operation]] = {}
         """Operations by JSON-encoded key; the key is empty for lines without one."""
         self.values = {"null": NO_VALUE}

@@ -38,7 +38,7 @@ class Interval(Generic[Op]):
 
 
 class Search(Generic[Op, State]):
-    """Searches for a linearization. Starts and ends form a linked list in time order; placed operations are
+    """Searches for a linearization. Starts and ends form a list in time order, from which placed operations are
     unlinked."""
 
     def __init__(self, history: Sequence[Interval[Op]], initial: State, apply: Apply[State, Op]) -> None:

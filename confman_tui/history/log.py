@@ -26,10 +26,7 @@ Chunks = list[bytes | bytearray | Spilled]
 
 
 class OperationLog:
-    """Operations by namespace, in the order in which they were added. Not thread-safe.
-
-    Writes that are read back lie apart from the rest, so that neither has to be skipped to find the other.
-    """
+    """Operations by namespace, in order of addition; writes that are read back are stored apart. Not thread-safe."""
 
     def __init__(self) -> None:
         self.parts: dict[tuple[bool, str], Chunks] = {}

@@ -1,4 +1,4 @@
-"""`Operation`: the one record of a finished request, from the client that sent it to the checks and the saved run."""
+"""`Operation`: the record of a finished request, shared by the load's clients, the checks and the saved run."""
 
 from __future__ import annotations
 

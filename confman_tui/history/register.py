@@ -14,7 +14,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 
 @dataclass(frozen=True, slots=True)
 class RegisterPace:
-    """How many registers there are, and how often they are written and read."""
+    """The number of registers, and their write and read rates."""
 
     registers: int = 2
     reads_per_s: float = 3.0
@@ -36,7 +36,6 @@ NOT_READY = 1
 
 
 def reader_name(read: Operation) -> str:
-    """Return the client of a read: ``writer``, or the base URL of the reader's node."""
     return "writer" if read.client == WRITER else read.node
 
 
@@ -62,7 +61,8 @@ def history_of(operations: Sequence[Operation]) -> list[Interval[Operation]]:
 
 
 def apply(state: int, operation: Operation) -> tuple[bool, int]:
-    """Apply an operation to the sequential model of a register. A CAS expects `Operation.revision`."""
+    """Return whether the operation is possible in a register's ``state``, and the next state. CAS expects
+    `revision`."""
     if operation.kind is Kind.REGISTER_READ:
         return operation.value == state, state
     if operation.kind is Kind.CAS and operation.revision != state:

@@ -25,7 +25,6 @@ class WriteOutcome(IntEnum):
 
 
 def value_digest(value: str) -> int:
-    """Return the `bytes_digest` that the log stores instead of the value."""
     return bytes_digest(value.encode())
 
 

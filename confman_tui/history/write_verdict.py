@@ -96,8 +96,7 @@ class Verification:
 
     @property
     def conclusive(self) -> bool:
-        """Whether writes were acknowledged, all chosen writes were read from a majority, and no differing node
-        lagged."""
+        """Whether writes were acknowledged, all chosen ones were read from a majority, and no differing node lagged."""
         open_ = self.unread + self.unproven + self.not_caught_up
         return self.checked > 0 and self.acknowledged > 0 and open_ == 0 and self.majority_read
 

@@ -1,8 +1,5 @@
-"""The state that the users of one run share: what to send, where to, and what is in flight.
-
-The engine builds it from a `RunPlan`; under the stock ``locust`` command it is built from the BENCH_ environment
-variables. The user classes see no difference.
-"""
+"""The state that the users of one run share: what to send, where to, and what is in flight. The engine builds it from a
+`RunPlan`, and the stock ``locust`` command from the BENCH_ environment variables."""
 
 from __future__ import annotations
 
@@ -104,10 +101,7 @@ class RunContext:
                     http2_context(context)
 
     def ssl_context(self, cafile: str | None = None) -> Any:
-        """Return the TLS context of all users, created once. Raises UsageError.
-
-        ``cafile``, geventhttpclient's own choice of CAs, is ignored.
-        """
+        """Return the users' shared TLS context; geventhttpclient's ``cafile`` is ignored. Raises UsageError."""
         if self._ssl_context is None:
             from gevent.ssl import SSLContext  # that of the standard library would hold up the hub
 
@@ -125,8 +119,7 @@ class RunContext:
 
     @property
     def stopping(self) -> bool:
-        """Set before users are stopped: they then begin no request, stop waiting for a leader, and nothing becomes
-        due."""
+        """Whether the run is ending: users begin no request and stop waiting for a leader."""
         return self._stopping
 
     @stopping.setter
@@ -156,11 +149,8 @@ class RunContext:
         return max(0.0, at - next(iter(self.in_flight.values()), at))
 
     def assign_worker_share(self, first_user: int, token: str) -> None:
-        """Make this context one worker's part of a run.
-
-        Its users are numbered from ``first_user``, so that all users together are spread over the nodes as in a single
-        process, and its keys begin with ``token``.
-        """
+        """Number this worker's users from ``first_user``, so that they are spread over the nodes as in a single
+        process, and begin its keys with ``token``."""
         self._next_user_number = first_user
         self.writes.set_key_token(token)
 
@@ -171,7 +161,6 @@ class RunContext:
         return self._short_names[node]
 
     def client_for_user(self, options: ClientOptions) -> RequestClient:
-        """Return a new client or, in an open loop, the pool that all users share."""
         if self.schedule is None:
             return self.make_client(options)
         self._pool = self._pool or ClientPool(self.make_client, options)
@@ -183,7 +172,6 @@ class RunContext:
         return number
 
     def admit_error_text(self, text: str) -> bool:
-        """Register an error text, and return whether it is among the run's first `_MAX_ERROR_TEXTS` distinct texts."""
         if text in self._error_texts:
             return True
         if len(self._error_texts) >= _MAX_ERROR_TEXTS:

@@ -51,7 +51,7 @@ class Engine:
         self._lock = threading.Lock()
         self._closing = False
         self._run: Any = None
-        """The current run, of any kind. Only the engine's thread changes this and the next two."""
+        """The current run. Only the engine's thread changes `_run`, `_master` and `_locustfile`."""
         self._master: Master | None = None
         self._locustfile: LocustfileRun | None = None
         self._waiting_for_workers = False
@@ -106,26 +106,20 @@ class Engine:
         return future
 
     def load_locustfile(self, plan: RunPlan, registry_file: str) -> Future[str]:
-        """Start the workers for the next run, which must be of this plan, and let them import its locustfile.
-
-        The future gives the file's digest, or raises UsageError. `stop_run` makes it raise at once.
-        """
+        """Start the next run's workers and let them import the locustfile of ``plan``, which that run must use. The
+        future gives the file's digest, or raises UsageError (at once after `stop_run`)."""
         future: Future[str] = Future()
         future.set_running_or_notify_cancel()
         self._post(partial(self._begin_locustfile_load, plan, registry_file, future), future)
         return future
 
     def stop_run(self, *, within_s: float | None = None) -> None:
-        """End the current run, if any: start no new requests, and wait for those in flight until they time out.
-
-        Samples continue meanwhile. Requests are cut off after ``within_s`` seconds, but those of workers are always
-        waited for.
-        """
+        """End the current run, if any: start no new requests, and keep sampling until those in flight end or time out.
+        Without workers, requests are cut off after ``within_s``."""
         self._post(partial(self._stop_all, within_s))
 
     def set_rate(self, rate: float) -> None:
-        """Change the rate of the present run, in requests per second. Requests that are already due stay due. Does
-        nothing without a run or in a closed loop."""
+        """Change an open loop's requests per second, if one is running. Requests already due stay due."""
         self._post(lambda: self._run.set_rate(rate) if self._run is not None else None)
 
     def set_targets(
@@ -243,7 +237,6 @@ class Engine:
         return False
 
     def _master_for(self, plan: WorkerPlan) -> Master:
-        """Return the current master if it has this plan, or else replace it with a new master."""
         from confman_tui.load.workers.master_side.master import Master
 
         if self._master is None or self._master.plan != plan:
@@ -317,7 +310,6 @@ class Engine:
     def _make_run(
         self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None
     ) -> Any:
-        """Return the object that runs the plan: on the engine's own thread, or in workers."""
         if plan.workload.locustfile:
             assert self._locustfile is not None, "load_locustfile comes first"
             self._locustfile.attach(plan, on_sample, observer)

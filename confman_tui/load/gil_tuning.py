@@ -1,4 +1,4 @@
-"""Keeps the other threads and the garbage collector of the process from holding up a run."""
+"""Tunes the GIL and the garbage collector, so that the rest of the process does not delay a run's requests."""
 
 from __future__ import annotations
 

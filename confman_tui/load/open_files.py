@@ -11,10 +11,8 @@ RESERVED_FILES = 256
 
 
 def raise_open_file_limit(users: int, nodes: int, processes: int = 1) -> None:
-    """Raise this process's soft limit to what a run needs; processes that it starts afterwards inherit the limit.
-
-    ``users`` are shared by ``processes``. Raises UsageError if the hard limit doesn't allow one connection per user.
-    """
+    """Raise the soft limit, which later child processes inherit, to what ``users`` spread over ``processes`` need.
+    Raises UsageError if the hard limit doesn't allow one connection per user."""
     each = -(-users // max(processes, 1))
     minimum, wanted = each + RESERVED_FILES, each * max(nodes, 1) + RESERVED_FILES
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)

@@ -46,8 +46,7 @@ class UserRequestSender:
         check_body: Callable[[bytes], bool] | None = None,
         client: RequestClient | None = None,
     ) -> None:
-        """``check_body`` checks the body of each 200 instead of `PreparedRequest.is_in`. ``client`` defaults to a new
-        one."""
+        """``check_body`` replaces `PreparedRequest.is_in` for each 200. ``client`` defaults to a new client."""
         self._context = shared
         self._credentials = shared.credentials
         self._grpc = shared.plan.access.protocol == GRPC

@@ -27,7 +27,7 @@ from confman_tui.load.transport.node_socket import CONNECTION_TIMEOUT_S
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 
 TICK_S = 0.05
-"""Period of the timer whose delay is the hub's lag."""
+"""Period of the timer whose delay measures the event-loop lag."""
 STOP_GRACE_S = 0.5
 LONGEST_REQUEST_S = CONNECTION_TIMEOUT_S + REQUEST_TIMEOUT_S
 """Default limit of a request that is not redirected. A stop waits this long, plus `STOP_GRACE_S`."""
@@ -39,10 +39,8 @@ _LAST_SECOND_EXTENSION_S = 0.25
 
 
 def longest_request_s(plan: RunPlan) -> float:
-    """Return the plan's time limit for a request that is not redirected.
-
-    The run's end waits this long, plus `STOP_GRACE_S`; an early stop waits no longer than the default limit.
-    """
+    """Return the plan's time limit for a request that is not redirected. The run's end waits this long plus
+    `STOP_GRACE_S`; an early stop waits no longer than the default limit."""
     return CONNECTION_TIMEOUT_S + plan.request_timeout_s
 
 
@@ -51,8 +49,7 @@ class EngineDefect(RuntimeError):
 
 
 class Run:
-    """A load run in this process. `execute` is called once, in a greenlet; other methods from greenlets of its
-    thread."""
+    """A load run in this process. Call `execute` once, in a greenlet, and other methods on the same thread."""
 
     def __init__(
         self,
@@ -65,7 +62,7 @@ class Run:
         self._on_sample = on_sample
         self._context = context.RunContext(plan, board, observer)
         self._settle_write_log: Callable[[], None] | None = getattr(observer, "settle", None)
-        """The observer's ``settle``, if it has one; called several times a second."""
+        """The observer's optional ``settle``, which processes its pending writes; called several times a second."""
         self._end = Event()
         self._stopped_early = False
         self._cut_off_s = inf
@@ -175,8 +172,8 @@ class Run:
         return outcome
 
     def _wait_for_requests(self) -> bool:
-        """Wait for the requests in flight before Locust stops its users: its ``stop`` inspects the stack, which holds
-        up the hub for some 25 ms and would often be a run's longest latency. False when the time ran out first."""
+        """Wait for the requests in flight; return False on a timeout. This precedes Locust's ``stop``, which inspects
+        the stack and so blocks the hub for some 25 ms, often a run's longest latency."""
         begun, longest = now(), longest_request_s(self._plan)
         while self._context.in_flight:
             limit = min(longest, LONGEST_REQUEST_S) if self._stopped_early else longest
@@ -250,7 +247,6 @@ class Run:
 
 
 def spawn_rate(count: int) -> int:
-    """Return the users to start per second: all ``count`` at once, up to `_MAX_SPAWN_RATE`."""
     return min(max(count, 1), _MAX_SPAWN_RATE)
 
 

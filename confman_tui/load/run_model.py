@@ -1,7 +1,5 @@
-"""A run's plan, samples and outcome: plain frozen values, without Locust.
-
-Times are seconds since the epoch on the program's steady clock; latencies are whole microseconds.
-"""
+"""A run's plan, samples and outcome: plain frozen values, without Locust. Times are seconds since the epoch on the
+program's steady clock; latencies are whole microseconds."""
 
 from __future__ import annotations
 
@@ -99,7 +97,6 @@ class RunPlan:
     tls: TlsOptions = MACHINE_CAS
     payload_kind: PayloadKind = PayloadKind.RANDOM
     access: Access = CONFMANS_ACCESS
-    """The system, protocol, account and read consistency."""
     writes: Reads | None = None
     """Which nodes get the writes; None: the default of `writes_to`."""
     full_history: bool = False
@@ -218,15 +215,13 @@ class SecondSample:
     named: Mapping[str, OperationSample] = field(default_factory=dict)
 
     def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
-        """Return the sum of the requests of these kinds, without percentiles."""
         parts = [part for kind, part in self.operations.items() if kind in kinds]
         every = len(parts) == len(self.operations)
         latencies = self.latencies if every else merged_latencies(part.latencies for part in parts)
         return OperationSample(sum(part.ok for part in parts), sum(part.failed for part in parts), latencies=latencies)
 
     def compacted(self) -> SecondSample:
-        """Return a smaller copy to keep in memory, without the per-operation latencies that files and thresholds
-        need."""
+        """Return a smaller copy for memory, without the per-operation latencies that files and thresholds need."""
         operations = {kind: replace(part, latencies={}) for kind, part in self.operations.items()}
         named = {name: replace(part, latencies={}) for name, part in self.named.items()}
         return replace(self, stalled=(), operations=operations, named=named)
@@ -242,10 +237,8 @@ class SecondSample:
 
 @dataclass(frozen=True, slots=True)
 class OpeningSeconds:
-    """A run's first seconds (connection set-up, the server's warm-up), shown apart from the rest.
-
-    With a warm-up they are the warm-up and the outcome leaves them out; without one the outcome holds them too.
-    """
+    """A run's first seconds (connection set-up, the server's warm-up), shown separately. With a warm-up they are the
+    warm-up, which the outcome leaves out; otherwise the outcome includes them."""
 
     seconds: float
     ok: int
@@ -281,8 +274,7 @@ class UncorrectedLatencies:
 
 @dataclass(frozen=True, slots=True)
 class NodeOutcome:
-    """The requests sent to one node in a run, and how they ended. A redirected request counts for the node it was sent
-    to first, with its whole time."""
+    """A run's requests to one node. A redirected request counts, with its whole time, for its first node."""
 
     node: str
     reads_ok: int
@@ -345,8 +337,7 @@ class TaskError:
 
 @dataclass(frozen=True, slots=True)
 class RunOutcome:
-    """Totals of one run, from our own recorder. Latencies run from the intended start of each request; in a closed
-    loop that is its actual start."""
+    """The totals of one run. Latencies count from each request's intended start (closed loop: actual start)."""
 
     started: float
     ended: float
@@ -382,7 +373,7 @@ class RunOutcome:
     opening: OpeningSeconds | None = None
     """The first seconds, separately; None if the run was too short for that."""
     uncorrected: UncorrectedLatencies | None = None
-    """Open loop only."""
+    """Latencies from each request's actual start; None in a closed loop."""
     not_started: int = 0
     """Open loop: requests that were due before the run's end and never began."""
     schedule_lag_s: float = 0.0

@@ -31,11 +31,8 @@ _TOLERANCE_S = 5e-7
 
 
 def default_open_loop_users(rate: float, scenario_users: int, request_timeout_s: float = REQUEST_TIMEOUT_S) -> int:
-    """Return enough users to hold the rate even if every request times out (Little's law: rate times time).
-
-    The result is at least the scenario's users, and otherwise at most 256, so that a stall does not open thousands of
-    connections.
-    """
+    """Return enough users to hold the rate even if every request times out (Little's law): at least the scenario's
+    users, and otherwise at most 256, so that a stall does not open thousands of connections."""
     return max(scenario_users, min(MAX_DEFAULT_USERS, ceil(rate * max(request_timeout_s, REQUEST_TIMEOUT_S))))
 
 
@@ -44,10 +41,8 @@ def _period(rate: float) -> float:
 
 
 class _RateSegment:
-    """Requests that are due at one rate: number k, from 0, at ``base + k * period``.
-
-    Due times are multiplied, not summed: at 100,000 a second, each addition to an epoch time would be off by 0.1 %.
-    """
+    """Requests that are due at one rate: number k, from 0, at ``base + k * period``. Due times are multiplied, not
+    summed: at 100,000 a second, each addition to an epoch time would be off by 0.1 %."""
 
     __slots__ = ("base", "count", "period")
 
@@ -85,8 +80,7 @@ class Schedule:
         self._closed = False
 
     def begin(self, at: float, until: float = inf) -> None:
-        """Make requests due from ``at`` until ``until``. Without this call, the first `take_due` begins the
-        schedule."""
+        """Make requests due from ``at`` to ``until``. Otherwise the first `take_due` begins the schedule."""
         self._until = until
         self._segments = deque((_RateSegment(at, _period(self.rate), until),))
 
@@ -117,7 +111,6 @@ class Schedule:
         return None
 
     def new_waiter(self) -> Any:
-        """Return a handle for `wait`, with which `cancel_wait` can end the wait."""
         return Waiter(gevent.get_hub())
 
     def wait(self, waiter: Any) -> float | None:
@@ -194,10 +187,7 @@ class Schedule:
             last.count = last.due_by(at)
 
     def not_started(self, at: float) -> int:
-        """Return the backlog: requests that were due by ``at`` and have not begun.
-
-        Until the schedule ends, those of the last `BACKLOG_GRACE_S` are left out.
-        """
+        """Return how many requests due by ``at`` have not begun, less the last `BACKLOG_GRACE_S` while running."""
         horizon = at if at >= self._until else at - BACKLOG_GRACE_S
         due = sum(segment.due_by(horizon) for segment in self._segments)
         return max(0, int(due) - self._index) + self._taken - self._begun

@@ -17,7 +17,6 @@ class Targets:
     leader: str | None = None
     """Base URL of the leader, or None while none is known."""
     ready: tuple[str, ...] = ()
-    """Base URLs of the nodes that serve reads."""
     last_leader: str | None = None
     """The last known leader: writers keep trying it while there is none."""
     nodes: tuple[str, ...] = ()
@@ -31,18 +30,12 @@ class Targets:
         object.__setattr__(self, "followers", tuple(node for node in self.nodes if node != leading))
 
     def for_leader(self, index: int) -> str | None:
-        """Return the leader, or None if no node is known at all.
-
-        While there is no leader, return the last one, so that an outage shows as failed requests.
-        """
+        """Return the leader or else the last one, so that an outage shows as failures; None without any node."""
         return self.leader or self.last_leader or self.for_any(index)
 
     def for_any(self, index: int) -> str | None:
-        """Return the node for user number ``index``, with users spread round-robin over all nodes.
-
-        A user leaves its own node only while that is not ready. So a node's failure moves only its own users, and its
-        recovery brings them back.
-        """
+        """Return the node for user number ``index``, round-robin over all nodes. A user leaves its own node only while
+        that is not ready, so a failure moves only that node's users, and recovery brings them back."""
         if self.nodes:
             home = self.nodes[index % len(self.nodes)]
             if not self.ready or home in self.ready:
@@ -53,11 +46,8 @@ class Targets:
         return self.nodes[0] if self.nodes else self.for_any(index)
 
     def for_follower(self, index: int) -> str | None:
-        """Return the node for user number ``index``, with users spread round-robin over the followers.
-
-        A user whose follower is not ready moves to a ready one. Without any, `for_any` decides: reads are better served
-        by the leader than by nobody.
-        """
+        """Return the node for user number ``index``, round-robin over the followers. A user whose follower is not ready
+        moves to a ready follower or, without any, to `for_any`'s choice, which may be the leader."""
         followers = self.followers
         if followers:
             home = followers[index % len(followers)]
@@ -97,8 +87,7 @@ class TargetBoard:
         nodes: tuple[str, ...] = (),
         others: Mapping[str, str] = NO_ALIASES,
     ) -> None:
-        """Replace the targets. ``nodes`` are the configured nodes, the endpoint first; empty means those seen so
-        far."""
+        """Replace the targets. ``nodes`` are the configured nodes, the endpoint first; empty: all seen so far."""
         old = self.current
         seen = tuple(dict.fromkeys((*(nodes or old.nodes), *ready, *((leader,) if leader else ()))))
         if (old.leader, old.ready, old.nodes, old.others) != (leader, ready, seen, others):

@@ -94,7 +94,6 @@ class GeventTimer:
 
 
 def make_timer(loop: Any, call: Callable[[], None]) -> HubTimer:
-    """Return the most precise timer that this system has, on gevent's event loop ``loop``."""
     try:
         return TimerfdTimer(loop, call)
     except (OSError, AttributeError):

@@ -57,8 +57,7 @@ _TARGET_CHECK_EVERY_S = 0.02
 _OUTAGE_CAUSES = frozenset(
     (Cause.REFUSED, Cause.RESET, Cause.TIMEOUT, Cause.NO_LEADER, Cause.NOT_REPLICATED, Cause.REDIRECTED_AGAIN)
 )
-"""Failures that point to a cluster in trouble, as opposed to a wrong key, a path that does not exist or a hostile
-node."""
+"""Failures that suggest an outage, as opposed to a wrong API key, an unknown path or a hostile node."""
 _CAUSES_WITH_SERVER_TEXT = frozenset((Cause.OTHER, Cause.ERROR_STATUS, Cause.REDIRECTED_AWAY))
 """Failures whose texts contain text from a server, which may be different each time."""
 
@@ -125,11 +124,8 @@ class ConfmanUser(FastHttpUser):
         return think_s if self.failure is None else max(0.0, think_s - self._back_off_s)
 
     def stop(self, force: bool = False) -> bool:
-        """End this user; without ``force`` never in the middle of a request.
-
-        Locust kills a user that waits between two requests. One that waits for no time at all may have begun the next
-        request before the kill arrives, and that request would be sent but not counted.
-        """
+        """End this user; without ``force`` never in mid-request. Locust kills a user between requests, but a user
+        without think time may have begun the next one by then, which would be sent but not counted."""
         if force or not locust_hacks.has_begun(self):
             return bool(super().stop(force))
         locust_hacks.stop_after_task(self)
@@ -262,7 +258,6 @@ class ConfmanUser(FastHttpUser):
         return due
 
     def _choose_node(self, route: Route) -> str | None:
-        """Return the node for the next request, waiting until one is known; None if the run ends first."""
         shared = self.shared
         while True:
             node = route(shared.board.current, self.number)
@@ -271,7 +266,6 @@ class ConfmanUser(FastHttpUser):
             gevent.sleep(_TARGET_CHECK_EVERY_S)
 
     def _back_off(self, route: Route, failed: str) -> None:
-        """Sleep after a failure, at most until polling names another node than ``failed``."""
         shared = self.shared
         until = now() + random.uniform(*PAUSE_S)
         while not shared.stopping and (left := until - now()) > 0:

@@ -59,7 +59,7 @@ class Observer:
     """Starts, controls and restarts the observer's process. Used on the event loop that starts it."""
 
     polls = 0
-    """The number of poll requests so far; the next two attributes count likewise."""
+    """The number of poll requests so far; `probe_writes` and `scrapes` count likewise."""
     probe_writes = 0
     scrapes = 0
     polling_fast = False
@@ -111,8 +111,7 @@ class Observer:
     # -- start and stop
 
     async def start(self) -> None:
-        """Start polling; the probe waits for `start_probe`. Raises ClusterError if the process does not start in
-        time."""
+        """Start polling, but not the probe. Raises ClusterError if the process does not start in time."""
         self._spawn()
         assert self._ended is not None
         waits = [asyncio.create_task(event.wait()) for event in (self._polling_started, self._ended)]
@@ -228,12 +227,10 @@ class Observer:
     # -- the probe
 
     def start_probe(self) -> None:
-        """Start the probe, which writes whenever the load leaves a gap between its writes."""
         self._probing = True
         self._send(StartProbe())
 
     def set_write_logging(self, enabled: bool) -> None:
-        """Set whether probe writes from now on get unique keys and go into the write log."""
         if enabled and not self._logging_writes:
             self._logging_since = self._clock()
         self._logging_writes = enabled
@@ -257,7 +254,6 @@ class Observer:
     # -- registers
 
     def start_registers(self, run_id: str) -> None:
-        """Write and read registers from now on; ``run_id`` must not have been used before."""
         self._registers_run_id = run_id
         self._send(StartRegisters(run_id))
 
@@ -277,7 +273,6 @@ class Observer:
                 await self._registers_stopped.wait()
 
     def track_recovery(self, node: str) -> None:
-        """Poll fast for a node that was just restored and, if the probe may write, check when its reads catch up."""
         self._send(TrackRecovery(node, secrets.token_hex(4)))
 
     def end_recovery_tracking(self, node: str) -> None:

@@ -20,7 +20,6 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.systems.signs import Sign, Signs
 
 QUIET_INTERVAL_S: Final = 5.0
-"""The time between two checks of a member while the cluster is healthy."""
 TROUBLE_INTERVAL_S: Final = 1.0
 """The time between checks while polling is fast, the check fails, or the leader is unreachable."""
 AFTER_CHANGE_INTERVAL_S: Final = 0.1
@@ -68,8 +67,7 @@ class MemberChecker:
         return replace(poll, check=checks.reported, requests=poll.requests + requests)
 
     def start_if_due(self, poll: Poll, view: ClusterView, *, alert: bool) -> None:
-        """Start a check of the node that was just polled, if one is due and the node has not said that it can't
-        serve."""
+        """Start a check of the polled node if due, unless the node has reported that it can't serve."""
         checks, silent = self._checks[poll.node], poll.kind is PollKind.TIMEOUT
         if checks.task is not None or not (silent or (poll.ready and not poll.learner)):
             return
@@ -101,8 +99,7 @@ class MemberChecker:
             checks.task = None
 
     async def _send_check(self, node: str, sign: Sign) -> bool | None:
-        """Return whether the check passes, or None after a broken connection or a timeout while this process was
-        paused."""
+        """Return whether the check passes; None after a broken connection or a timeout during a process pause."""
         check_request, began = sign.request, self._clock()
         self._checks[node].requests += 1
         request = httpx.Request(

@@ -23,11 +23,10 @@ class MemberLists:
         self._client = client
         self._lists: dict[str, ListedVoters] = {}
         self._leaders: dict[str, str | None] = {}
-        """Whom each responding member names."""
+        """The leader that each responding member reports."""
         self._reading: dict[str, asyncio.Task[None]] = {}
 
     def attach(self, poll: Poll, membership: Membership) -> Poll:
-        """Add the member's latest list to its poll."""
         node = poll.node
         if poll.own_name is None or poll.proxy or poll.learner or not membership.reported:
             self._leaders.pop(node, None)
@@ -44,7 +43,6 @@ class MemberLists:
         return replace(poll, listed=listed)
 
     async def stop(self) -> None:
-        """Cancel the requests in flight."""
         tasks = list(self._reading.values())
         for task in tasks:
             task.cancel()

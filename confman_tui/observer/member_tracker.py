@@ -53,10 +53,8 @@ class MemberTracker:
         self._reading: asyncio.Task[None] | None = None
 
     def filter_poll(self, poll: Poll) -> Poll:
-        """Return the poll, or a failed poll if a node of another cluster responded.
-
-        A former voter that is now a learner is reported as not ready: the cluster can't spare another voter yet.
-        """
+        """Return the poll, or a failed poll if a node of another cluster responded. A former voter that is now a
+        learner is reported as not ready: the cluster can't spare another voter yet."""
         self._responding.discard(poll.node)
         if self._system is None or poll.own_name is None:
             return poll
@@ -86,8 +84,7 @@ class MemberTracker:
         return any(self._raft_ids[url] == poll.own_name for url in self._responding)
 
     def read_if_due(self, poll: Poll, view: ClusterView, poll_s: float) -> bool:
-        """Start reading the member list from the polled node, if due and no node is better informed. Return whether it
-        did."""
+        """Start reading the member list if due and the polled node is the best source; return whether it began."""
         if self._system is None or view.at < self._next_read_at or self._reading is not None or poll.own_name is None:
             return False
         # A node without a leader may have an outdated list, which is only better than none.

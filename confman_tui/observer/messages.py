@@ -34,9 +34,7 @@ class ObserverOptions:
     tls: TlsOptions = MACHINE_CAS
     registers: RegisterPace = DEFAULT_PACE
     metrics: bool = True
-    """Whether the nodes' metrics are scraped."""
     access: Access = CONFMANS_ACCESS
-    """The system, protocol, account and read consistency."""
     membership: Membership | None = None
     """The membership as last read, with ``nodes`` as its endpoints; None: ``nodes`` are the voters."""
     discover: bool = False

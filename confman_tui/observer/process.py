@@ -192,12 +192,10 @@ class ObserverService:
         await self._client.aclose()
 
     def _write_candidates(self) -> Sequence[str]:
-        """Return the leader if it is known, else the nodes that respond, else all nodes."""
         view = self._view_machine.view(self._clock())
         return (view.write_endpoint,) if view.write_endpoint else self._serving_endpoints()
 
     def _serving_endpoints(self) -> Sequence[str]:
-        """Return the endpoints that may get writes: those that respond or, if none does, all."""
         membership, answering = self._view_machine.membership, self._view_machine.view(self._clock()).responding
         serving = membership.serving or membership.removed or membership.endpoints
         return [url for url in serving if url in answering] or serving
@@ -278,10 +276,8 @@ class ObserverService:
 
 
 def _set_batch_scheduling(enabled: bool) -> None:
-    """Let polls wait for a free core instead of taking one from the load or a node, or undo that.
-
-    Linux's batch class never pre-empts on wake-up; see sched(7).
-    """
+    """Let polls wait for a free core instead of taking one from the load or a node, or undo that. Linux's batch class
+    never pre-empts on wake-up; see sched(7)."""
     with suppress(AttributeError, OSError):  # not available outside Linux, or not allowed
         os.sched_setscheduler(0, os.SCHED_BATCH if enabled else os.SCHED_OTHER, os.sched_param(0))
 

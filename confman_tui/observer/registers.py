@@ -39,7 +39,6 @@ class RegisterWorkloads:
         self._tls = tls
         self._node_aliases = others
         self._running: dict[str, tuple[RegisterWorkload, ClusterClient]] = {}
-        """Workloads by recovering node; the run's is under `_RUN_WORKLOAD`."""
 
     async def start(self, run_id: str, nodes: Sequence[str], *, alert: bool) -> None:
         await self._start_workload(_RUN_WORKLOAD, nodes, run_id, self._options.registers)
@@ -55,7 +54,6 @@ class RegisterWorkloads:
         await self._start_workload(node, (node,), run_id, pace)
 
     async def stop(self, name: str = _RUN_WORKLOAD) -> None:
-        """Stop the run's registers or those of a recovering node, if they are running."""
         if name in self._running:
             workload, client = self._running.pop(name)
             await workload.stop()

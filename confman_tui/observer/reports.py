@@ -20,10 +20,9 @@ from confman_tui.observer.messages import (
 REPORT_WITHIN_S = 0.04
 """How long a message that shows no change may wait for others."""
 QUIET_REPORT_WITHIN_S = 0.5
-"""The same delay while polling is slow during a run without probe writes."""
+"""Replaces `REPORT_WITHIN_S` while polling is slow during a run without probe writes."""
 MAX_ACKNOWLEDGEMENT_AGE_S = 0.2
-"""The load's acknowledgements are recorded twenty times a second; if the last one is older than this, none are
-coming."""
+"""The load's acknowledgements are recorded every 50 ms; if the latest is older than this, they have stopped."""
 RECENT_WRITES = 10
 """The stall threshold follows the latency of this many recent acknowledged probe writes."""
 
@@ -38,7 +37,6 @@ class Outbox:
         self._timer: asyncio.TimerHandle | None = None
 
     def put(self, message: ToProgram, *, at_once: bool = False) -> None:
-        """Queue a message, and send the whole queue at once or within `max_delay_s`."""
         self._waiting.append(message)
         if at_once:
             self.flush()
@@ -65,7 +63,6 @@ class ProbeWriteReporter:
         self._on_trouble = on_trouble
         self._started = 0.0
         self._acknowledged = 0.0
-        """The start of the latest probe write that was acknowledged."""
         self._last_succeeded = False
         self._recent_latencies_s: deque[float] = deque(maxlen=RECENT_WRITES)
         self._stall_timers: dict[float, asyncio.TimerHandle] = {}
@@ -78,10 +75,8 @@ class ProbeWriteReporter:
         return max(self._started, self._load_write_times.started) or None
 
     def last_effective_start(self) -> float | None:
-        """Return `last_started`, but ignore the load's writes while none is being acknowledged.
-
-        Otherwise users that keep trying a dead leader would keep the probe from finding the new leader.
-        """
+        """Return `last_started`, but ignore the load's writes while none is acknowledged: users that keep trying a dead
+        leader must not keep the probe from finding the new leader."""
         load_succeeds = self._clock() - self._load_write_times.acknowledged < MAX_ACKNOWLEDGEMENT_AGE_S
         return max(self._started, self._load_write_times.started if load_succeeds else 0.0) or None
 

@@ -1,7 +1,5 @@
-"""Scrapes the nodes' metrics, one node at a time and halfway between two health polls.
-
-Parsing a response takes a few ms, which must not count towards a poll's latency.
-"""
+"""Scrapes the nodes' metrics, one node at a time and halfway between two health polls: parsing a response takes a few
+ms, which must not count towards a poll's latency."""
 
 from __future__ import annotations
 
@@ -26,7 +24,6 @@ from confman_tui.settings.values import format_size
 from confman_tui.systems.interface import Metrics
 
 SLOW_INTERVAL_S: Final = 5.0
-"""The time between two scrapes of a node while polling is slow."""
 FAST_INTERVAL_S: Final = 1.0
 NO_METRICS_INTERVAL_S: Final = 60.0
 """A node without metrics is scraped again after this long: it may have been replaced by a newer version."""
@@ -58,7 +55,6 @@ class _NodeScraper:
         self._last_scrape_at = float("-inf")
         self.has_metrics = True
         self._previous_totals: tuple[float, NodeTotals] | None = None
-        """The time of the last successful scrape, and its totals."""
 
     def next_scrape_at(self, polling_fast: bool) -> float:
         every = FAST_INTERVAL_S if polling_fast else SLOW_INTERVAL_S
@@ -86,7 +82,6 @@ class _NodeScraper:
         return NodeScrape(self.node, ended, activity=activity, health=self._health.read(body, totals.flushes, ended))
 
     async def _fetch_metrics(self) -> bytes:
-        """Return the response's body. Raises _NoMetricsError, TimeoutError or httpx.HTTPError."""
         if not self._metrics.path:
             raise _NoMetricsError("has no metrics that this program reads", "")
         request = httpx.Request("GET", self.node + self._metrics.path, headers=self._headers)
@@ -136,8 +131,7 @@ class Scraper:
         self._nodes |= {node: self._scraper_for(node) for node in nodes if node not in self._nodes}
 
     def on_poll(self, node: str, poll_s: float, polling_fast: bool) -> None:
-        """Schedule a due scrape of a node that has just responded, halfway to its next poll, unless another is
-        scheduled."""
+        """Schedule a due scrape of the polled node halfway to its next poll, unless a scrape is scheduled."""
         scraper = self._nodes[node]
         # The next opportunity may be as late as this one is early.
         if (

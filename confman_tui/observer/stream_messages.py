@@ -32,7 +32,7 @@ class StreamOptions:
 
 
 class UseMembers(msgspec.Struct, frozen=True, tag=True):
-    """These members are ready now."""
+    """Tells the stream process which members are ready now."""
 
     members: tuple[str, ...]
 

@@ -1,7 +1,5 @@
-"""The process that runs the watchers and lease holders of one run.
-
-In the load's process, busy users would delay events and renewals; in the observer's, events would delay the polls.
-"""
+"""The process that runs the watchers and lease holders of one run. In the load's process, busy users would delay events
+and renewals; in the observer's, events would delay the polls."""
 
 from __future__ import annotations
 

@@ -11,8 +11,6 @@ ELECTION_BACK_OFF = 0.8
 
 
 class TrialOutcome(StrEnum):
-    """How a trial ended."""
-
     SUSTAINED = "sustained"
     OVERLOADED = "overloaded"
     """A threshold failed, requests failed, or they piled up."""
@@ -48,7 +46,7 @@ class Capacity:
     cut_short: str = ""
     """What ended the search before it had found the cluster's limit."""
     unmet: tuple[str, ...] = ()
-    """The failed thresholds on the capacity itself, in words."""
+    """A sentence for each failed threshold on the capacity itself."""
 
     def passed_and_failed(self, rate: int) -> tuple[int, int]:
         outcomes = [one.outcome for one in self.trials if one.rate == rate and one.outcome is not TrialOutcome.VOID]
@@ -92,7 +90,6 @@ class Capacity:
 
     @property
     def generator_bound(self) -> bool:
-        """Whether the generator failed before the cluster did."""
         return (failing := self.failing) is not None and failing.outcome is TrialOutcome.GENERATOR
 
     @property

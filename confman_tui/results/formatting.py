@@ -1,4 +1,4 @@
-"""Formats numbers, times and names for files, tables, the log and the TUI."""
+"""Formats numbers, times and names for files, tables, the log and the TUI. Unknown values are shown as ``-``."""
 
 from __future__ import annotations
 
@@ -45,7 +45,6 @@ def three_digits(value: float | None) -> str:
 
 
 def seconds(value: float | None) -> str:
-    """Format a duration as ``1.62 s``; ``-`` for None."""
     return "-" if value is None else f"{value:.2f} s"
 
 
@@ -60,7 +59,6 @@ def per_cent(part: int, whole: int) -> str:
 
 
 def short_node(node: str | None) -> str:
-    """Return the node's address without its scheme; ``-`` for None."""
     return "-" if node is None else full_name(node)
 
 
@@ -71,7 +69,6 @@ def one_line(text: str, longest: int = 200) -> str:
 
 
 def wrapped(text: str, width: int = 100) -> str:
-    """Wrap a sentence, indenting its continuation lines."""
     return "\n".join(wrap(one_line(text, 2000), width, subsequent_indent="    ")) if text.strip() else ""
 
 

@@ -83,7 +83,6 @@ def headline_texts(ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator[s
 
 
 def headline_metrics(ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator[HeadlineMetric]:
-    """Yield the results that matter most, in the order in which they are shown."""
     match ended:
         case ScenarioResult():
             yield HeadlineMetric(
@@ -114,7 +113,6 @@ def headline_metrics(ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator
 
 
 def _workload_counts(result: ScenarioResult) -> Iterator[HeadlineMetric]:
-    """Yield the counts of swaps, watch events and lease renewals, which the request rate does not show."""
     for finding in result.findings:
         counts = [(finding.metrics.get(name), words) for name, words in _COUNTS_OF_CHECK.get(finding.check, {}).items()]
         if said := [f"{count:,} {words}" for count, words in counts if isinstance(count, int)]:
@@ -155,7 +153,6 @@ def _cause(election: Election) -> str:
 
 
 def _violations(verdict: Verdict, *ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator[HeadlineMetric]:
-    """Yield the violations that the verdict's first reason does not already name."""
     for finding in findings_of(*ended):
         first = finding.brief == verdict.why
         if finding.check == READS and (reads := unexplained_reads(*ended)) is not None:

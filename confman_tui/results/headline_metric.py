@@ -22,7 +22,7 @@ class HeadlineTopic(IntEnum):
 
 
 class HeadlineMetric(NamedTuple):
-    """A result in words, such as ``0 of 1,758 acknowledged writes lost``."""
+    """One result as text, such as ``0 of 1,758 acknowledged writes lost``."""
 
     topic: HeadlineTopic
     text: str

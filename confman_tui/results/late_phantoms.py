@@ -48,7 +48,6 @@ def result_with_phantoms(result: ScenarioResult, keys: Sequence[BrokenKey]) -> S
 
 
 def series_with_phantoms(series: RunSeries, stem: str, keys: Sequence[BrokenKey]) -> RunSeries:
-    """Add late phantoms to the step whose `step_stem` is ``stem``."""
     # a capacity search repeats rates, and a phantom must count once
     last = {point.value: point for point in series.points}
     points = [

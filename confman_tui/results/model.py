@@ -163,7 +163,7 @@ class CommandRun:
     returned_s: float | None
     """When the command exited; None if it kept running, as when it is the node's own process."""
     seen_s: float | None
-    """When its effect was first seen; None: not seen."""
+    """When the command's effect was first seen; None if it was not."""
     problem: str = ""
     """What went wrong, worded to follow "the command"; empty if nothing did."""
 
@@ -188,11 +188,11 @@ class RunFault:
     command: CommandRun | None = None
     """None if this program injected the fault itself."""
     effect_s: float | None = None
-    """When it took effect, like ``offset_s``; None if it never did, and for an undo."""
+    """When the fault took effect, like ``offset_s``; None if it never did, and for an undo."""
     confirmed_by: str = ""
     """See `FaultCycle.confirmed_by`."""
     returned_early_s: float | None = None
-    """When someone else brought the node back."""
+    """When someone else restored the node before the fault was undone."""
     recovered_s: float | None = None
     """When the node had caught up and voted again."""
     peer: str = ""
@@ -211,7 +211,7 @@ class Outage:
     fault: Fault | None = None
     """The injected fault that caused it, if one did."""
     cause: str = ""
-    """Any other cause, in words."""
+    """A description of any other cause."""
     lasting: bool = False
     """Whether the outage was still in progress when the run ended."""
 
@@ -248,15 +248,14 @@ class ScenarioResult:
     verification: Verification | None
     files: tuple[str, ...]
     note: str = ""
-    """Why it ended early or is less reliable; may be empty."""
+    """Why the run ended early or is less reliable; may be empty."""
     rate: float | None = None
     """The initial rate of an open loop in requests per second. None: closed loop."""
     rate_changes: tuple[RateChange, ...] = ()
     warmup_s: float = 0.0
     """Seconds before the run that are left out of its metrics."""
     repeats: tuple[Repetition, ...] = ()
-    """All runs of a scenario that was repeated, in order; empty when it ran once. ``outcome`` and ``files`` are then
-    the last run's, ``elections`` and ``verification`` those of all."""
+    """All repeats in order, if any: ``outcome`` and ``files`` are the last's; elections and verification cover all."""
     comparison: Comparison | None = None
     """None if there was no earlier run with the same settings."""
     generator: GeneratorUse | None = None
@@ -290,11 +289,11 @@ class ScenarioResult:
     """How each configured node served reads in the last repeat; empty if unknown."""
 
     node_metrics: tuple[NodeMetrics, ...] = ()
-    """Of the last repeat; empty if no node has metrics or they were not scraped."""
+    """Server metrics of the last repeat; empty if no node has metrics or they were not scraped."""
     outages: tuple[Outage, ...] = ()
     """The write downtime of all repeats, in order."""
     strict: bool = False
-    """Whether it fails if the generator was the limit (``--strict``)."""
+    """Whether the run fails if the generator was the limit (``--strict``)."""
     strict_reads: bool = False
     """Whether non-linearizable reads fail the run (``--check-reads strict``)."""
     troubles: tuple[ExitReason, ...] = ()
@@ -302,7 +301,6 @@ class ScenarioResult:
     remarks: tuple[str, ...] = ()
     """Caveats about the results on this system."""
     protocol: str = "http"
-    """The load's protocol: ``http`` or ``grpc``."""
     membership_changes: tuple[Fact, ...] = ()
     findings: tuple[Finding, ...] = ()
     """What the checks found. Front ends use `confman_tui.results.findings.findings_of`, which completes them."""
@@ -310,7 +308,6 @@ class ScenarioResult:
     """`Workload.description` of its workload file or preset."""
     routing: Routing = Routing.HEALTHY
     is_trial: bool = False
-    """Whether it is a trial of a capacity search."""
 
     @property
     def stall(self) -> ClientStall | None:
@@ -323,7 +320,7 @@ class ScenarioResult:
 
     @property
     def aborted(self) -> bool:
-        """Whether a threshold ended it."""
+        """Whether a threshold ended the run."""
         return any(threshold.aborted for threshold in self.thresholds)
 
 
@@ -353,7 +350,6 @@ class DrillRound:
     votes_s: float | None = None
     """Like ``return_s``, until the node also voted again; None for a learner."""
     rolling: bool = False
-    """Whether it is a round of a rolling restart."""
     downtime: tuple[float, float] | None = None
     """In a rolling restart: the round's total write downtime and its uncertainty, in seconds."""
     client_stall_s: float | None = None
@@ -371,13 +367,10 @@ class DrillEnded:
     reasons: tuple[ExitReason, ...] = ()
     """Failures and warnings (exit code 0), most severe first."""
     thresholds: tuple[ThresholdResult, ...] = ()
-    """Final states of its load's thresholds."""
     reads_verdict: ReadsVerdict | None = None
-    """The result of ``--check-reads`` for the drill's load."""
     availability: tuple[NodeAvailability, ...] = ()
     """How each node served the load's reads."""
     findings: tuple[Finding, ...] = ()
-    """The findings of the drill and of its load."""
     requests: int = 0
     failures: int = 0
     """Requests of the drill's load, and how many failed."""

@@ -44,7 +44,6 @@ def runs_summary(
 
 
 def drill_summary(ended: DrillEnded, load: ScenarioResult | None, *, verbose: bool) -> str:
-    """Return the summary of a drill; ``load`` is the run that wrote throughout it."""
     loads = [load] if load is not None else []
     lines = [
         wrapped(headline(ended)),

@@ -25,14 +25,11 @@ _SUMMARY = "_summary.json"
 
 @dataclass(frozen=True, slots=True)
 class FolderResults:
-    """The results that a folder holds."""
-
     results: tuple[ScenarioResult, ...]
     """Sorted by tier, then in the catalogue's order."""
     cluster: dict[str, Any]
     """Nodes, leader and term of the newest summary; empty when there is none."""
     problems: tuple[str, ...]
-    """A sentence for each file that could not be read."""
     series: tuple[RunSeries, ...]
 
 

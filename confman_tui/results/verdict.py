@@ -1,7 +1,5 @@
-"""The verdict on a run, drill or series: a state, its reasons by severity, and the exit code.
-
-It depends on the result alone, so that every front end, and a saved run later, shows the same verdict.
-"""
+"""The verdict on a run, drill or series: a state, its reasons by severity, and the exit code. It depends on the result
+alone, so that every front end, and a saved run later, shows the same verdict."""
 
 from __future__ import annotations
 
@@ -62,7 +60,7 @@ _LEGACY_SHORT_REASONS = {
     " s was broken in ": "unavailable too long",
     "the program was ended while it ran": "interrupted",
 }
-"""By a part of the full text, since releases up to 0.2.0 saved no short reason or a wrong one."""
+"""Short reasons by a fragment of the full text, since releases up to 0.2.0 saved none or a wrong one."""
 _LABELS = {
     "marked": "passed with warnings",
     "not judged": "inconclusive",
@@ -103,7 +101,7 @@ class Verdict:
 
     @property
     def why(self) -> str:
-        """The first reason in a few words; empty if the run passed."""
+        """The short form of the first reason; empty if the run passed."""
         return short_reason(self.reasons[0]) if self.reasons else ""
 
     def __str__(self) -> str:

@@ -34,7 +34,7 @@ class SessionCommands(Protocol):
         payload_bytes: int | None = None,
         rate: float | None = None,
     ) -> None:
-        """Set these for the next runs. None restores the scenario's default (rate: closed loop)."""
+        """Override these settings for the next runs. None restores the scenario's default (rate: closed loop)."""
 
     def change_rate(self, factor: float) -> None:
         """Multiply the rate of the running open loop; `RateChanged` reports the new rate."""

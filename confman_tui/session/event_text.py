@@ -1,7 +1,4 @@
-"""Formats events as log lines for the TUI and for headless runs.
-
-Lines may contain text from servers, which the TUI sanitizes. Each front end names nodes in its own way.
-"""
+"""Formats events as log lines for the TUI and headless runs. The TUI sanitizes any server text in them."""
 
 from __future__ import annotations
 
@@ -233,13 +230,12 @@ def _fact_line(fact: Fact, name: NodeNamer) -> EventLine:
         FactKind.NODE_WRONG: ("⚠", f"{node} is not recognised{detail}", bad),
         FactKind.NODE_BACK: ("○", f"{node} back{term}{detail}", news),
     }[fact.kind]
-    # A resumed node at once answers polls that were sent during the pause, so it counts as back when the answer comes.
+    # A resumed node responds to polls sent during the pause, so it counts as back only when the response arrives.
     at = max(fact.at, fact.seen) if fact.kind is FactKind.NODE_BACK else fact.at
     return EventLine(at, glyph, text, Topic.CLUSTER, level)
 
 
 def election_level(election: Election) -> Level:
-    """Return WARNING for an election that was spurious or had no winner, else INFO."""
     worse = election.new_leader is None or election.cause is ElectionCause.SPURIOUS
     return Level.WARNING if worse else Level.INFO
 
@@ -314,7 +310,6 @@ _REPORTED_BY_OTHER_EVENTS = (
 
 
 def _health_line(event: HealthChanged) -> EventLine | None:
-    """Return a line on the health findings that no other event reports."""
     unlisted = {member.name for member in event.health.members if member.endpoint is None}
 
     def logged(finding: HealthFinding) -> bool:

@@ -1,7 +1,5 @@
-"""The frozen events that the session emits; the TUI and the headless front end show nothing else.
-
-All times are seconds since the epoch on the program's steady clock (`confman_tui.core.clock`).
-"""
+"""The frozen events that the session emits; the TUI and the headless front end show nothing else. All times are seconds
+since the epoch on the program's steady clock (`confman_tui.core.clock`)."""
 
 from __future__ import annotations
 
@@ -38,16 +36,13 @@ class Phase(StrEnum):
     """The session's present activity."""
 
     STARTING = "starting"
-    """Starting the demo cluster's processes."""
     FINDING = "finding"
-    """Looking for the cluster and its leader."""
     GATHERING = "gathering"
     """Starting workers, or waiting for those from elsewhere."""
     OFFLINE = "offline"
     """No cluster, no leader, or rejected credentials: waits for the user to retry (never in headless runs)."""
     SEEDING = "seeding"
     IDLE = "idle"
-    """Seeded, nothing runs."""
     WAITING = "waiting for a leader"
     RUNNING = "running"
     STOPPING = "stopping"
@@ -80,7 +75,7 @@ class WatchModeChanged:
     alert: bool
     at: float
     reason: str
-    """The first sign of trouble, as text."""
+    """Why fast polling began: the first sign of trouble."""
     pace: WatchPace
 
 
@@ -326,7 +321,6 @@ class ConfigurationChanged:
     warmup_s: float = 0.0
     repeat: int = 1
     reads: Reads = Reads.ALL
-    """Where the reads of the next runs go."""
     fsync: bool = False
     """Whether the demo cluster's nodes wait for their disks (``--demo-fsync``)."""
     insecure: bool = False

@@ -36,7 +36,6 @@ class ExitReasons:
             self.add(reason.code, reason.text, printed=printed)
 
     def code_with(self, *codes: int) -> int:
-        """Return the exit code that would result if these codes were added."""
         return exit_code_of((*self._reasons, *(ExitReason(code, "") for code in codes)))
 
     def add(self, code: int, text: str, *, printed: bool = False) -> None:

@@ -46,18 +46,16 @@ from confman_tui.systems.signs import signs_of
 STOP_WITHIN_S = 3.5
 """How long to wait for requests in flight at a stop: slightly longer than their timeouts."""
 STOP_ON_QUIT_WITHIN_S = 0.7
-"""Shorter when the program ends, because the outcome of the requests no longer matters."""
+"""Replaces `STOP_WITHIN_S` when the program ends, because the outcome of the requests no longer matters."""
 CLEAN_KEY_BY_KEY_WITHIN_S = 86_400.0
-"""Deleting keys one by one takes as long as writing them did. It still ends if the cluster stalls."""
+"""Time limit for deleting keys one by one, which takes as long as writing them did. A stall ends it earlier."""
 CLEAN_WITHIN_S = 60.0
 STOP_PROBE_ON_QUIT_WITHIN_S = 0.7
 
 
 class Session:
-    """The state shared by all work on a cluster. Used on one event loop, for one activity at a time.
-
-    `stop` ends the activity, `interrupt` ends it for good, `close` cleans up and may be called at any time.
-    """
+    """Owns the cluster connection, data and load engine, for one activity at a time on one event loop. `stop` ends the
+    activity, `interrupt` ends it for good, `close` cleans up and may be called at any time."""
 
     def __init__(
         self,
@@ -154,7 +152,7 @@ class Session:
 
     def store_result(self, result: ScenarioResult) -> None:
         """Store a scenario's result (not a series step's), replacing that of its earlier repeats."""
-        self.results = (*(connection for connection in self.results if connection.name != result.name), result)
+        self.results = (*(one for one in self.results if one.name != result.name), result)
 
     def phase(self, phase: Phase, detail: str = "") -> None:
         self.emit(PhaseChanged(phase, self.clock(), detail))
@@ -170,7 +168,6 @@ class Session:
         self.emit(self.cluster.configuration(self.settings))
 
     def cluster_summary(self) -> dict[str, object]:
-        """Return ``nodes``, ``leader`` and ``term`` for the JSON document."""
         if self.connection is None:
             return {"nodes": [], "leader": None, "term": None}
         return self.connection.summary()
@@ -178,11 +175,8 @@ class Session:
     # -- opening
 
     async def open(self, *, demo: bool = False) -> None:
-        """Start the demo cluster if requested, find the cluster and its leader, and check the credentials.
-
-        Raises UsageError for a wrong address, port or output folder, or too much data to seed. Raises ClusterError for
-        no cluster, no leader within ``--wait``, rejected credentials, or another program's data.
-        """
+        """Find or start the cluster, wait for its leader, and check the credentials. Raises UsageError for unusable
+        settings; ClusterError for no cluster or leader, rejected credentials, or another program's data."""
         self.begin_activity()
         if self.is_open:  # only the data was missing, which the user has confirmed now
             await self.seed_if_needed()
@@ -279,7 +273,7 @@ class Session:
         try:
             await cluster.begin()
         except UnknownSystemError:
-            # Nodes that were down while they were asked what they are may have come up as another system.
+            # Nodes that were down during system detection may have come up as another system.
             if not found.assumed or (await find_cluster(settings)).assumed:
                 raise
             return await self.connect()

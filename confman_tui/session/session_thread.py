@@ -1,7 +1,5 @@
-"""Runs the session on its own thread, so that a slow frame of the TUI never delays measurements.
-
-Threads still share the GIL, so the load waits while the TUI computes; ``--workers 1`` moves it to another process.
-"""
+"""Runs the session on its own thread, so that a slow frame of the TUI never delays measurements. Threads still share
+the GIL, so the load waits while the TUI computes; ``--workers 1`` moves it to another process."""
 
 from __future__ import annotations
 
@@ -156,7 +154,6 @@ class SessionThread:
         self._post(Activities.begin, Activity("removing leftovers", changes.remove_leftovers))
 
     def compare_data(self) -> None:
-        """See `SessionCommands.compare_data`."""
         comparison = Activity("comparing the data", lambda session: show_comparison(session.cluster))
         self._post(Activities.begin, comparison)
 

@@ -29,15 +29,12 @@ class ShutdownDeadline:
         self._progressed_at = self._clock()
 
     def hurry(self) -> None:
-        """Shorten the stall timeout, because the user is waiting."""
         self._hurried_at = self._clock()
         self.hurried.set()
 
     async def run_until_stalled(self, work: Coroutine[Any, Any, object], within_s: float, *, interrupted: bool) -> str:
-        """Run ``work`` for at most ``within_s``; if the user has quit, only while it calls `note_progress`.
-
-        Returns why the work was cancelled, or "" if it finished. Its errors are raised.
-        """
+        """Run ``work`` for at most ``within_s``; if the user has quit, only while it calls `note_progress`. Returns why
+        the work was cancelled, or "" if it finished. Its errors are raised."""
         began = self._clock()
         task = asyncio.create_task(work)
         try:

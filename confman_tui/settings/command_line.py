@@ -20,8 +20,6 @@ from confman_tui.settings.values import boolean, closest
 
 @dataclass(frozen=True, slots=True)
 class ParsedCommandLine:
-    """A parsed command line."""
-
     command: str
     """``bench`` (no subcommand), or one of `SUBCOMMANDS`."""
     flags: Flags
@@ -63,14 +61,12 @@ _FLAG_SYNONYMS = {
     **dict.fromkeys(("endpoint", "servers", "url", "urls"), "nodes"),
     **dict.fromkeys(("val-size", "value-size"), "payload"),
 }
-"""What other load generators call a flag, for a hint."""
+"""This program's flags by their names in other load generators, for hints."""
 
 
 def parse(argv: Sequence[str]) -> ParsedCommandLine:
-    """Parse the command line, or raise UsageError, whose message never repeats a value.
-
-    ``--help``, ``--help-all`` and ``--version`` print to stdout and raise SystemExit(0).
-    """
+    """Parse the command line, or raise UsageError, whose message never repeats a value. ``--help``, ``--help-all`` and
+    ``--version`` print to stdout and raise SystemExit(0)."""
     argv, off = _expand_switch_values(argv)
     try:
         context = _COMMAND_LINE.make_context(PROGRAM, list(argv))
@@ -89,7 +85,7 @@ def parse(argv: Sequence[str]) -> ParsedCommandLine:
         write_result(help_text(command, everything=context.params["help_all"]))
         raise SystemExit(0)
     if context.params["help_keys"]:
-        # Only the screen's package knows the keys. Settings are not read: the user may ask because the table [keys] is
+        # Only the TUI's package knows the keys. Settings are not read, because their [keys] table may be what is
         # wrong.
         return ParsedCommandLine(command, {}, help_keys=True)
     if context.params["help_thresholds"]:
@@ -175,7 +171,7 @@ def _wrong_value_message(flag: str) -> str:
 
 
 def _stray_word_message(word: str) -> str:
-    """Word the error, repeating the word only if it looks like a command: it may be an API key."""
+    """Format the error, repeating the word only if it looks like a command: it may be an API key."""
     allowed = f"the commands are {', '.join(SUBCOMMANDS)}"
     if not re.fullmatch("[a-z][a-z-]{0,15}", word):
         return f"a word on the command line is neither a flag's value nor a command; {allowed}"

@@ -85,7 +85,6 @@ def make_consistent(draft: Draft) -> None:
 
 
 def _resolve_read_only(draft: Draft) -> None:
-    """Restrict ``--read-only`` to reading scenarios on existing keys, without probes."""
     values = draft.values
     if not values["read_only"]:
         if draft.given_as_flag("namespace"):
@@ -107,7 +106,7 @@ def _resolve_read_only(draft: Draft) -> None:
 
 
 def _resolve_workload(draft: Draft) -> None:
-    """Load ``--workload``. It runs after the scenarios that the same source names; otherwise the higher rank wins."""
+    """Load ``--workload``. It follows scenarios named by the same source; otherwise the higher rank wins."""
     source, draft.values["workload_scenario"] = draft.values["workload"], None
     if source is None or draft.command not in BY_NAME["workload"].commands:
         return
@@ -119,7 +118,7 @@ def _resolve_workload(draft: Draft) -> None:
 
 
 def _resolve_locustfiles(draft: Draft) -> None:
-    """Make a scenario of each ``--locustfile``. They run after those that the same source names, as a workload does."""
+    """Make a scenario of each ``--locustfile``, to run after the scenarios named by the same source."""
     given = draft.values
     paths = given["locustfiles"] if draft.command in BY_NAME["locustfile"].commands else ()
     own = given["locustfile_scenarios"] = locustfile_scenarios(paths, given["workload_scenario"])
@@ -133,7 +132,6 @@ def _resolve_locustfiles(draft: Draft) -> None:
 
 
 def _resolve_capacity(draft: Draft) -> None:
-    """Give a capacity search one scenario, no faults, and its own defaults."""
     if draft.command != CAPACITY:
         return
     values, names = draft.values, draft.values["scenario_names"]
@@ -150,7 +148,7 @@ def _resolve_capacity(draft: Draft) -> None:
 
 def _resolve_scenarios(draft: Draft) -> None:
     if draft.command == RUNS:
-        # With this command the flag selects kept runs; values from the environment or the file are for new runs.
+        # With this command the flag selects saved runs; values from the environment or the file are for new runs.
         for name in ("scenario", "label"):
             if not draft.given_as_flag(name):
                 draft.use_default(name, draft.rank(name), "it is for new runs")
@@ -171,7 +169,7 @@ def _resolve_scenarios(draft: Draft) -> None:
 
 
 def _resolve_drill_load(draft: Draft) -> None:
-    """Choose a drill's scenario, from flags only: the environment and the file name those of benchmarks."""
+    """Choose a drill's scenario, from flags only: scenarios from other sources are for benchmarks."""
     if draft.command != DRILL or not (draft.given_as_flag("scenario") or draft.given_as_flag("locustfile")):
         return
     name, *others = draft.values["scenario_names"]
@@ -199,7 +197,7 @@ def _resolve_cluster(draft: Draft) -> None:
             draft.values["poll_timeout_s"] = 1.5
             draft.origins["poll-timeout"] = Origin(Rank.DEFAULT, "default of status, which times no election", "1.5s")
     if not draft.values["demo"]:
-        # Nodes from a source of higher rank mean another cluster than the entry's.
+        # Nodes from a source of higher rank mean another cluster than that of --host.
         if draft.values["nodes"] is not None and Rank.DEFAULT is not draft.rank("host") < draft.rank("nodes"):
             draft.use_default("host", draft.rank("nodes"), f"{draft.source('nodes')} names the nodes")
         return
@@ -237,7 +235,7 @@ def _resolve_demo_system(draft: Draft) -> None:
         return
     values["demo_fsync"] = True
     if values["demo_ports"] is None:
-        values["demo_ports"] = ()  # at its usual ones may be the user's own
+        values["demo_ports"] = ()  # the user's own etcd may be on the default ports
 
 
 def _needs_relay(draft: Draft) -> bool:
@@ -256,12 +254,11 @@ def _needs_relay(draft: Draft) -> bool:
 
 
 def _resolve_demo_ports(draft: Draft) -> None:
-    """Make the numbers of ports and nodes match, deriving one from the other."""
     ports, count = draft.values["demo_ports"], draft.values["demo_nodes"]
     if ports is not None and len(ports) in (0, count):
         return
     if ports is None or draft.rank("demo-ports") < draft.rank("demo-nodes"):
-        # Who starts the cluster alone looks for it at the usual ports; beside a run they may be any.
+        # A standalone demo cluster is expected on the default ports; for a run, any ports will do.
         usual = tuple(6100 + 100 * number for number in range(count))
         draft.values["demo_ports"] = usual if draft.command == DEMO else None
     elif draft.rank("demo-ports") > draft.rank("demo-nodes"):
@@ -395,7 +392,7 @@ def _check_flags_that_need_another(draft: Draft) -> None:
 
 
 def _refuse_flags(draft: Draft, names: Iterable[str], sentence: str) -> None:
-    """Refuse these settings if they are given on the command line; ``{flag}`` stands for the setting's flag."""
+    """Raise UsageError if any of these settings is given as a flag, which replaces ``{flag}`` in ``sentence``."""
     for name in names:
         if draft.given_as_flag(name):
             raise UsageError(sentence.format(flag=f"--{name}"))

@@ -9,7 +9,7 @@ from confman_tui.settings.sources.origins import Draft
 from confman_tui.systems import ETCD
 
 MIN_HEARTBEATS = 5
-"""Heartbeats in the shortest election timeout; etcd refuses to start with fewer."""
+"""Minimum heartbeats per shortest election timeout; etcd refuses to start with fewer."""
 
 
 def resolve_demo_timing(draft: Draft) -> None:

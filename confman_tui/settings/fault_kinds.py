@@ -6,7 +6,7 @@ from enum import StrEnum
 
 
 class FaultKind(StrEnum):
-    """A fault or its undoing."""
+    """A fault on one node, or the action that undoes it."""
 
     KILL = "kill"
     """SIGKILL."""
@@ -19,9 +19,7 @@ class FaultKind(StrEnum):
     ISOLATE = "isolate"
     """Its Raft links are cut, its HTTP stays up (on the demo cluster, or by command)."""
     HEAL = "heal"
-    """Its Raft links are restored."""
     RESTART = "restart"
-    """Started again after a kill or a stop."""
     MUTE = "mute"
     """Its messages to other nodes are lost, theirs arrive; its HTTP stays up (demo cluster only)."""
     DEAFEN = "deafen"
@@ -55,7 +53,7 @@ COMMON_FAULTS = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, FaultKind.S
 """Kinds offered in dialogs; the others are only available by name (``--fault``, ``--faults``)."""
 ONE_WAY = (FaultKind.MUTE, FaultKind.DEAFEN)
 DEGRADES_LINKS = (FaultKind.SLOW, FaultKind.LOSE)
-"""Kinds with an amount. They impair a node but don't take it away."""
+"""Kinds with an amount. They impair a node but leave it in the cluster."""
 DROPS_MESSAGES = (*ONE_WAY, FaultKind.LOSE)
 """Kinds that need access to single Raft messages."""
 REMOVES_NODE = (*COMMON_FAULTS, *ONE_WAY)
@@ -63,7 +61,7 @@ REMOVES_NODE = (*COMMON_FAULTS, *ONE_WAY)
 CUT_OFF = (FaultKind.ISOLATE, *ONE_WAY)
 """Kinds that separate a node but leave its process and its HTTP alone."""
 PARTIAL = (*DEGRADES_LINKS, FaultKind.PARTITION)
-"""Kinds under which a leader may stay in office."""
+"""Kinds under which the leader may remain leader."""
 ALL_FAULTS = (*REMOVES_NODE, *PARTIAL)
 """All faults, without the kinds that undo them."""
 LINK_FAULTS = (*CUT_OFF, *PARTIAL)
@@ -77,7 +75,6 @@ DEFAULT_LOSS_SHARE = 0.2
 
 
 def drill_kind(fault: str) -> FaultKind:
-    """Return the fault that each round of a drill with this ``--fault`` injects."""
     return FaultKind.STOP if fault == ROLLING_RESTART else FaultKind(fault)
 
 
@@ -91,7 +88,6 @@ def format_amount(kind: FaultKind, amount: float | None) -> str:
 
 
 def format_fault(kind: FaultKind, node: str, amount: float | None, peer: str = "") -> str:
-    """Describe a fault, such as ``kill :6100``, ``slow :6100 by 200 ms`` or ``partition :6100 from :6200``."""
     if kind is FaultKind.PARTITION and peer:
         return f"{kind} {node} from {peer}"
     if kind is FaultKind.SLOW:

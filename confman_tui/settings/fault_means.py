@@ -1,8 +1,5 @@
-"""How faults can be injected: by the demo cluster, by local signals, or by the user's commands.
-
-A command is split into words once and run without a shell, so a placeholder's value never becomes a word, a flag or a
-command of its own.
-"""
+"""How faults can be injected: by the demo cluster, local signals or the user's commands. A command is split into words
+once and run without a shell, so a placeholder's value never becomes a word, flag or command of its own."""
 
 from __future__ import annotations
 
@@ -24,7 +21,7 @@ from confman_tui.settings.values import text
 from confman_tui.systems import ETCD
 
 SIGNALS: Final = {FaultKind.KILL: "KILL", FaultKind.STOP: "TERM", FaultKind.PAUSE: "STOP", FaultKind.RESUME: "CONT"}
-"""What ``{signal}`` stands for."""
+"""The value of ``{signal}`` for each kind."""
 FAULT_CMD_KINDS: Final = tuple(map(FaultKind, ("kill", "restart", "pause", "resume", "isolate", "heal", "stop")))
 """What ``--fault-cmd`` can do. A partition needs a command of its own."""
 _KINDS_WITH_CMD_FLAG: Final = (*FAULT_CMD_KINDS, FaultKind.PARTITION)
@@ -51,7 +48,6 @@ def node_command(value: str) -> str:
 
 
 def fault_command(value: str) -> str:
-    """Validate ``--fault-cmd``, which also needs ``{signal}`` or ``{fault}``. Raises ValueError."""
     command = node_command(value)
     if not {"signal", "fault"}.intersection(_PLACEHOLDER.findall(command)):
         raise ValueError(
@@ -61,7 +57,6 @@ def fault_command(value: str) -> str:
 
 
 def partition_command(value: str) -> str:
-    """Validate ``--partition-cmd``, which must name both nodes. Raises ValueError."""
     command = node_command(value)
     if not has_peer_placeholder(command):
         raise ValueError(
@@ -76,13 +71,13 @@ def has_peer_placeholder(command: str) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class CommandTarget:
-    """The node that a command is run for."""
+    """The node that a fault command is run for, with the values of the placeholders."""
 
     host: str
-    """As in ``--nodes``."""
+    """The node's host as written in ``--nodes``."""
     port: int
     number: int
-    """From 1, in the order of ``--nodes``."""
+    """The node's position in ``--nodes``, from 1."""
     name: str
     """What the node calls itself; on etcd, its numeric ID."""
     member: str = ""
@@ -98,7 +93,7 @@ class FaultMeans:
     """Whether processes of this machine may be killed and paused."""
     commands: Mapping[FaultKind, str] = field(default_factory=dict)
     links: bool = True
-    """Whether a demo cluster's Raft links are this program's own, so that single messages can be dropped."""
+    """Whether this program carries the demo cluster's Raft messages itself, and so can drop single ones."""
 
     @classmethod
     def of(cls, values: Mapping[str, Any], *, demo: bool | None = None) -> FaultMeans:
@@ -118,7 +113,7 @@ class FaultMeans:
 
     @property
     def names_nodes_by_position(self) -> bool:
-        """Whether a command names a node by its place in ``--nodes``, which a discovered one does not have."""
+        """Whether a command names a node by its position in ``--nodes``, which a discovered node lacks."""
         return any(
             place.endswith(("number", "index"))
             for line in self.commands.values()
@@ -161,10 +156,8 @@ class FaultMeans:
     def command_line(
         self, kind: FaultKind, target: CommandTarget, peer: CommandTarget | None = None
     ) -> tuple[str, ...]:
-        """Return the command for a node; ``peer`` is the other end of a partition.
-
-        Raise ValueError, continuing a sentence about the node, if a needed name is unknown or unsafe.
-        """
+        """Return the command for a node; ``peer`` is the other end of a partition. Raise ValueError, continuing a
+        sentence about the node, if a needed name is unknown or unsafe."""
         peers = {} if peer is None else self._placeholders(kind, peer, "peer_")
         return self._fill_placeholders(kind, self._placeholders(kind, target, "") | peers)
 

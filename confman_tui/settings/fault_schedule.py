@@ -1,8 +1,8 @@
-"""Fault schedules (``--faults``): which faults happen to which nodes and when. Parses and checks their text. Pure.
+"""Parses and validates fault schedules (``--faults``): which faults happen to which nodes and when.
 
-A schedule is a list of steps, separated by semicolons. A step names the fault, the node, the time after the run's first
-request and the duration: ``kill leader @10s for 8s``, ``pause majority @40s for 3s``, ``slow follower by 200ms @5s for
-10s``, ``lose 20% to node:2 @5s for 10s``, ``partition leader from follower @5s for 10s``, ``revive all @55s``.
+Semicolons separate the steps. Each names a fault, a node, the time after the run's first request and a duration: ``kill
+leader @10s for 8s``, ``pause majority @40s for 3s``, ``slow follower by 200ms @5s for 10s``, ``lose 20% to node:2
+@5s``, ``partition leader from follower @5s``, ``revive all @55s``.
 """
 
 from __future__ import annotations
@@ -41,8 +41,6 @@ _MIN_S_PER_RANDOM_FAULT = 1.0
 
 @dataclass(frozen=True, slots=True)
 class FaultStep:
-    """One step of a schedule."""
-
     verb: str
     """A `FaultKind` of `ALL_FAULTS`, or `REVIVE`."""
     target: str
@@ -145,7 +143,6 @@ def from_setting(text: str) -> str:
 
 
 def _split_steps(text: str) -> Iterator[str]:
-    """Yield the steps' texts, which semicolons or line breaks separate. ``#`` begins a comment."""
     for line in text.splitlines():
         for part in line.split("#", 1)[0].split(";"):
             if part.strip():
@@ -205,10 +202,8 @@ def _format_percent(share: float) -> str:
 
 
 def check(schedule: Schedule, means: FaultMeans, *, nodes: int, ends_s: float | None) -> None:
-    """Raise ScheduleError for the first step that can't be carried out.
-
-    ``ends_s`` is the run's end in seconds from its first request, or None if unknown.
-    """
+    """Raise ScheduleError for the first step that can't be carried out. ``ends_s`` is the run's end in seconds from its
+    first request, or None if unknown."""
     for step in schedule:
         if step.kind is not None and (why := means.why_unsupported(step.kind)):
             raise ScheduleError(f"'{step}': {why}")

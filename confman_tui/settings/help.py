@@ -105,7 +105,6 @@ _SHORT_HELP = {
     "fault": "kill (default), pause, rolling-restart …",
     "entries": "key counts, such as 100,1000,5000",
 }
-"""One-line descriptions for the short ``--help``."""
 _MANUAL_TOPIC_BY_COMMAND = {
     **dict.fromkeys((RUNS, COMPARE, REPORT, REPLAY, EXPORT), "runs"),
     **dict.fromkeys((STATUS, WATCH), "health"),

@@ -15,7 +15,7 @@ from confman_tui.settings.workload_file import name_from
 
 USERS, DURATION_S = 10, 15.0
 KEYS = ascii_uppercase
-"""The keys that start the files in the dashboard, in their order."""
+"""The keyboard keys that start the locustfiles in the TUI, in order."""
 
 
 def locustfile_scenarios(paths: Iterable[str], workload: Scenario | None) -> tuple[Scenario, ...]:

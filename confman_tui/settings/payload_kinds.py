@@ -13,7 +13,7 @@ class PayloadKind(StrEnum):
     JSON = "json"
     """JSON that looks like configuration and differs from write to write: zlib compresses it to a third to a fifth."""
     SAME = "same"
-    """One value for all writes of a run, as in the original suite: a store that compresses saves next to nothing."""
+    """One value for all writes of a run, as in the original suite: a store that compresses needs almost no space."""
 
 
 KIND_TEXT = {

@@ -1,7 +1,4 @@
-"""Combines flags, environment, settings file and defaults into one frozen `Settings`.
-
-Flags win over the environment, the environment over the file, the file over the defaults.
-"""
+"""Resolves `Settings` from flags, environment, settings file and defaults, in that order of precedence."""
 
 from __future__ import annotations
 
@@ -27,11 +24,8 @@ __all__ = ["Flags", "ResolvedSettings", "check_keys", "from_fields", "resolve"]
 
 @dataclass(frozen=True, slots=True)
 class ResolvedSettings:
-    """The final settings, and where each came from."""
-
     settings: Settings
     origins: Mapping[str, Origin]
-    """Per setting's name."""
     config_file: Path | None
     """The settings file's path; it need not exist."""
 
@@ -67,11 +61,8 @@ def resolve(
     remembered_theme: str | None = None,
     words: tuple[str, ...] = (),
 ) -> ResolvedSettings:
-    """Determine every setting, or raise UsageError, which names the flag, variable or file at fault.
-
-    An empty variable counts as not set. ``config_file`` is the default settings file (None reads none), and ``words``
-    are the command's positional arguments.
-    """
+    """Determine every setting, or raise UsageError naming the flag, variable or file at fault. An empty variable counts
+    as unset. ``config_file`` is the default settings file (None: none); ``words`` are the positional arguments."""
     if "config" in flags:
         config_file = _existing_config_file(str(flags["config"]))
     file = settings_file.read(config_file) if config_file is not None else FileSettings()
@@ -94,10 +85,8 @@ def resolve(
 
 
 def from_fields(texts: Mapping[str, str]) -> Settings:
-    """Build settings from a dialog's texts by setting name; an empty text means the default.
-
-    Raise ValueError with the command line's message, without the flags' dashes.
-    """
+    """Build settings from a dialog's texts by setting name; an empty text means the default. Raise ValueError with the
+    command line's message, without the flags' dashes."""
     try:
         return resolve(BENCH, {name: text for name, text in texts.items() if text.strip()}, {}).settings
     except UsageError as error:

@@ -1,7 +1,4 @@
-"""The catalogue of scenarios: data only.
-
-The first five are those of the original Confman suite; ``write-stress-10u`` is its separate stress run.
-"""
+"""The built-in scenarios and presets. The first six are the original Confman suite and its stress run."""
 
 from __future__ import annotations
 
@@ -16,7 +13,6 @@ class Target(StrEnum):
     """Which nodes a scenario's requests go to."""
 
     LEADER = "leader"
-    """To the leader, even when leadership moves."""
     ANY = "any"
     """As `Reads` determines: by default spread over the nodes that are ready."""
 
@@ -27,9 +23,9 @@ class Reads(StrEnum):
     ALL = "all"
     """Users are spread over the nodes in turn, starting at ``--host``. Their writes go to the same node."""
     ENTRY = "entry"
-    """All to the ``--host`` endpoint, writes too, as in the original suite."""
+    """All requests go to the ``--host`` endpoint, writes too, as in the original suite."""
     LEADER = "leader"
-    """All to whichever node leads, writes too."""
+    """All requests go to the current leader, writes too."""
     FOLLOWERS = "followers"
     """Reads are spread over the followers, and writes go directly to the leader."""
 
@@ -38,9 +34,8 @@ class Routing(StrEnum):
     """How users choose a node."""
 
     HEALTHY = "healthy"
-    """By the health polls, as `Target` and `Reads` say."""
+    """Users avoid nodes that fail health checks, and follow `Target` and `Reads`."""
     ROUND_ROBIN = "round-robin"
-    """Each request goes to the next node."""
     PINNED = "pinned"
     """Each user stays on one node until its connection fails."""
 
@@ -53,7 +48,7 @@ DRILL_NAME = "drill"
 DRILL_LOAD = "write-10u"
 """The scenario whose users write throughout a drill without ``--workload``."""
 SWEEP_SCENARIOS = ("read-1u", "write-1u")
-"""The scenarios that a sweep measures at each number of entries. Reads come first, since they add no entries."""
+"""The scenarios that a sweep measures at each key count. Reads come first, since they add no keys."""
 
 
 @dataclass(frozen=True, slots=True, init=False)
@@ -68,7 +63,7 @@ class Scenario:
     target: Target
     workload: Workload
     in_suite: bool
-    """One of the original suite's five, which ``all`` runs in turn."""
+    """Whether it is one of the default scenarios, which ``all`` runs in turn."""
     rate: float | None = None
     """Requests per second of an open loop, unless ``--rate`` is given. None: closed loop."""
 
@@ -104,7 +99,6 @@ class Scenario:
         return self.workload.think_s
 
     def without_value_sizes(self) -> Scenario:
-        """Return a copy whose value size comes from ``--payload``."""
         return replace(self, workload=replace(self.workload, value_sizes=()))
 
 
@@ -126,7 +120,6 @@ STREAM_PER_USER = ("watch-10u", "lease-10u")
 
 
 WORKLOAD_KEY = "0"
-"""The key that starts the workload file or preset in the TUI."""
 
 
 def custom(workload: Workload, users: int = 10, duration_s: float = 30.0, rate: float | None = None) -> Scenario:
@@ -148,13 +141,12 @@ _KUBERNETES = Workload(
     routing="round-robin",
     name="kubernetes",
 )
-"""What etcd counted in 30 s from a Kubernetes 1.34 control plane. The sizes are those of events, leases, configmaps."""
+"""Modelled on 30 s of a Kubernetes 1.34 control plane's etcd requests. Sizes: events, leases, configmaps."""
 PRESETS: tuple[Scenario, ...] = (
     _ycsb("ycsb-a", 50, 50),
     _ycsb("ycsb-b", 95, 5),
     custom(_KUBERNETES, rate=15.0),
 )
-"""The workloads that ``--workload`` takes by name."""
 
 
 def names() -> tuple[str, ...]:
@@ -178,9 +170,8 @@ GROUPS: dict[str, tuple[str, ...]] = {
     "all": tuple(scenario.name for scenario in CATALOGUE if scenario.in_suite),
     "suite6": ("write-1u", "write-10u", "write-stress-10u", "read-1u", "read-10u", "mixed-10u"),
 }
-"""Names for sequences of scenarios: the default ones, and those of the original suite's newer script."""
+"""Named lists of scenarios: the default scenarios, and the list in the original suite's newer script."""
 
 
 def suite() -> tuple[Scenario, ...]:
-    """Return the default scenarios, which ``all`` runs, in order."""
     return tuple(scenario for scenario in CATALOGUE if scenario.in_suite)

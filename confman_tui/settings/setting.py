@@ -13,7 +13,6 @@ BENCH, DEMO, CLEAN, DRILL, SWEEP, WORKER = "bench", "demo", "clean", "drill", "s
 RUNS, COMPARE, REPORT, REPLAY, EXPORT = "runs", "compare", "report", "replay", "export"
 CHECK, DOCS = "check", "docs"
 CAPACITY, STATUS, WATCH = "capacity", "status", "watch"
-"""The commands: the benchmark itself (no word on the command line), and the subcommands."""
 SUBCOMMANDS = {
     DEMO: "run only the demo cluster, until ^C",
     CLEAN: "remove leftover benchmark data from a cluster",
@@ -40,7 +39,6 @@ ARGUMENT_USAGE = {
     CHECK: "ID | FILE",
     DOCS: "[TOPIC]",
 }
-"""Each subcommand's positional arguments; those not listed take none."""
 
 BENCH_ONLY = frozenset({BENCH})
 BENCH_OR_DRILL = frozenset({BENCH, DRILL})
@@ -54,7 +52,7 @@ NEEDS_CLUSTER = POLLING_COMMANDS | {CLEAN}
 READS_RUNS = frozenset({RUNS, COMPARE, REPORT, REPLAY, EXPORT, CHECK})
 """Commands that work on saved runs and need no cluster."""
 EVERY_COMMAND = NEEDS_CLUSTER | {DEMO, WORKER} | READS_RUNS
-"""All but ``docs``, which reads no settings."""
+"""All commands but ``docs``, which reads no settings."""
 
 PROGRAM = "confman-tui"
 ENV_PREFIX = "CONFMAN_BENCH_"
@@ -84,14 +82,14 @@ class Setting:
     listed: bool = False
     """One value with commas; the settings file may hold an array instead."""
     by_scenario: bool = False
-    """The settings file may hold a table instead, with a value or an array by scenario's name or ``all``."""
+    """Whether the settings file may have a table instead, with a value or an array per scenario name or ``all``."""
     flag_only: bool = False
     """Only a flag can set it, because it applies to one invocation."""
     secret: bool = False
     bare: str = ""
-    """Its value where the flag is given without one; empty: it needs one."""
+    """The value if the flag is given without one; empty: the flag needs a value."""
     env_only: bool = False
-    """Only the environment sets it: a flag can be read by others, and a file is kept for too long."""
+    """Only the environment sets it: other users can read a flag, and a file persists too long."""
     in_file: bool = False
     """With ``env_only``: the settings file may set it, too."""
 
@@ -126,11 +124,8 @@ def setting(
     bare: str = "",
     **more: bool,
 ) -> Any:
-    """Declare a settable field of `Settings`; most arguments are those of `Setting`.
-
-    ``usage`` is the flag with its metavar (``--wait TIME``); a flag alone is a switch, off by default. Pass
-    ``repr=False`` for possible secrets.
-    """
+    """Declare a settable field of `Settings`, with the arguments of `Setting`. ``usage`` is the flag with its metavar
+    (``--wait TIME``); a flag alone is a switch, off by default. Pass ``repr=False`` for possible secrets."""
     flag, _, metavar = usage.partition(" ")
     described: dict[str, Any] = {
         "name": flag.removeprefix("--"),

@@ -10,7 +10,6 @@ from typing import Final, NamedTuple
 NAMESPACE_PREFIX: Final = "bench-"
 PROBE_NAMESPACE: Final = "bench-probe"
 REGISTER_NAMESPACE: Final = "bench-registers"
-"""The namespace of the registers that ``--check-reads`` uses."""
 SHARED_NAMESPACES: Final = (PROBE_NAMESPACE, REGISTER_NAMESPACE)
 """Namespaces shared by programs on all tiers, each with its own keys."""
 
@@ -77,7 +76,7 @@ def namespaces_of(tier: Tier) -> tuple[str, ...]:
 
 
 class WorkloadNamespaces(NamedTuple):
-    """Where a workload's own keys are, apart from the tier's seeded data."""
+    """The namespaces of a workload's own keys, which are separate from the tier's seeded data."""
 
     items: str
     listed: str

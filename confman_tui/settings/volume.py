@@ -1,4 +1,4 @@
-"""How much seeding puts into each node, which keeps all of it in memory and on its disk."""
+"""Limits how much data seeding puts into each node, which stores all of it in memory and on disk."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from confman_tui.settings.tiers import TIERS
 from confman_tui.settings.values import format_size
 
 MAX_UNCONFIRMED_BYTES = 2 * 1024**3
-"""Per node: four times the largest tier with its own values."""
+"""The limit per node: four times the size of the largest tier."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,7 +23,7 @@ class Volume:
 
     @property
     def size(self) -> int:
-        """Bytes of their values on each node."""
+        """The values' total bytes on each node."""
         return self.entries * self.value_bytes
 
     def __str__(self) -> str:

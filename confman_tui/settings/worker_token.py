@@ -12,7 +12,7 @@ VARIABLE = "CONFMAN_BENCH_WORKER_TOKEN"
 MIN_BYTES = 16
 _MAX_CHARS = 1024
 _MIN_DISTINCT_BYTES = 8
-"""16 random bytes have fewer only once in 10 ** 10 times; a repeated word always does."""
+"""16 random bytes have fewer distinct values only once in 10 ** 10 times; a repeated word always has."""
 _REQUIREMENT_TEXT = (
     "must be at least 128 random bits: 32 or more hex digits (`openssl rand -hex 16`), or as much in base64 "
     "(`openssl rand -base64 24`)"
@@ -20,10 +20,8 @@ _REQUIREMENT_TEXT = (
 
 
 def parse(text: str) -> str:
-    """Convert a hex or base64 (either alphabet) token to lower-case hex.
-
-    Raise ValueError, without repeating the token, if it is malformed, too short or visibly not random.
-    """
+    """Convert a hex or base64 (either alphabet) token to lower-case hex. Raise ValueError, without repeating the token,
+    if it is malformed, too short or visibly not random."""
     text = text.strip()
     if len(text) > _MAX_CHARS:
         raise ValueError(f"is longer than {_MAX_CHARS} characters; it {_REQUIREMENT_TEXT}")

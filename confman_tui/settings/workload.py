@@ -17,7 +17,7 @@ MAX_SEEDED_BYTES = 512 * MB
 MAX_LISTED_VALUE = 32 * KB
 """A list is one response, and Confman leaves values of 64 KB out of it."""
 MIN_UNIQUE_VALUE = 16
-"""Bytes that make a value different from all others."""
+"""The minimum size in bytes at which each written value can be unique."""
 
 
 class OperationKind(StrEnum):
@@ -107,7 +107,6 @@ class Workload:
 
     @property
     def mix_text(self) -> str:
-        """The mix as text, such as ``95 % get, 5 % overwrite``."""
         return ", ".join(f"{self.share(kind) * 100:.3g} % {kind}" for kind in self.mix)
 
     @property

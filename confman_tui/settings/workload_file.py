@@ -73,7 +73,6 @@ def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
 
 
 def _normalise_keys(table: Mapping[str, object], known: Collection[str], what: str) -> dict[str, object]:
-    """Normalise a table's keys. Raise ValueError for an unknown or repeated key."""
     found: dict[str, object] = {}
     for written, value in table.items():
         name = written.strip().lower().replace("-", "_")
@@ -140,7 +139,6 @@ def _operations(table: object) -> dict[OperationKind, float]:
 
 
 def _value_sizes(value: object) -> tuple[tuple[int, float], ...]:
-    """Parse one size, a list of equally likely sizes, or a table of sizes with weights."""
     listed = value if isinstance(value, list) else [value]
     pairs = list(value.items()) if isinstance(value, dict) else [(size, 1) for size in listed]
     if not 1 <= len(pairs) <= MAX_VALUE_SIZES:
@@ -209,4 +207,3 @@ _ATTRIBUTE_BY_FIELD = {
     "duration": "duration_s",
 }
 _OPTIONAL = ("distribution", "value_size", "list_size", "think_time", "watchers", "leases", "lease_ttl", "routing")
-"""Fields whose defaults are those of `Workload`."""

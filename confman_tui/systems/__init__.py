@@ -1,7 +1,4 @@
-"""The Raft systems that this program knows, one module for each.
-
-A system is either a `confman_tui.plugin.Plugin`, or implements all of `confman_tui.systems.interface.System`.
-"""
+"""The supported Raft systems, one module each: a `confman_tui.plugin.Plugin` or a full `interface.System`."""
 
 from typing import Final
 
@@ -16,7 +13,7 @@ from confman_tui.systems.vault import Vault
 CONFMAN: Final[System] = Confman()
 ETCD: Final[System] = Etcd()
 SYSTEMS: Final = Systems(CONFMAN, ETCD, Consul(), from_plugin("vault", Vault, {}))
-"""By `Access.system`; Confman is the default."""
+"""The systems by `Access.system`; Confman is the default."""
 CONFMANS_ACCESS: Final = Access()
 
 

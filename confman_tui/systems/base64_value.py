@@ -32,7 +32,6 @@ class EncodedValue:
 
 
 def text_of(encoded: object) -> str:
-    """Decode a base64 key or value, or raise ValueError."""
     if not isinstance(encoded, str):
         raise ValueError("no base64")
     return b64decode(encoded, validate=True).decode("utf-8", "replace")

@@ -11,7 +11,7 @@ MALFORMED = (ValueError, KeyError, TypeError, IndexError, AttributeError, Overfl
 
 
 class Versioned(NamedTuple):
-    """A key's value and the revision of its last change; 0 if the key does not exist."""
+    """A key's value and the revision of its last change, which is 0 if the key does not exist."""
 
     revision: int
     value: str = ""
@@ -36,7 +36,7 @@ class Swaps(Protocol):
         """Parse the response to `swap`, whatever its status. Raises one of `MALFORMED` for an error."""
 
     def versioned(self, body: bytes) -> Versioned:
-        """Parse the 200 of a `System.read`. Raises one of `MALFORMED`."""
+        """Parse the body of a successful `System.read`. Raises one of `MALFORMED`."""
 
 
 FUTURE_REVISION = 10**15

@@ -60,7 +60,7 @@ _MEANING_BY_TITLE: Final = {
 
 
 class Confman:
-    """Implements `confman_tui.systems.interface.System`."""
+    """The `System` for Confman."""
 
     facts = Facts(
         name="confman",
@@ -287,11 +287,11 @@ class _List(Generic[_T]):
 
 
 class _Count:
-    """Counts the entries of the whole cluster in one answer: Confman can't count them, and listing each namespace would
-    send the same bytes in many requests (each with its own read barrier) and miss strays."""
+    """Counts the whole cluster's keys in one response. Confman has no count, and listing each namespace would take many
+    requests (each with a read barrier) and miss keys outside any namespace."""
 
     _TAIL = 64
-    """Longer than any match, so that one across two blocks is found."""
+    """Bytes carried over between chunks: more than any match, so that a match across two chunks is found."""
 
     def __init__(self, beginning: str, without: Sequence[str]) -> None:
         self.request: Request | None = Request("GET", "/api/v1/configs")
@@ -351,7 +351,6 @@ def _parse_entry(body: bytes | None, namespace: str, key: str) -> dict[str, Any]
 
 
 def _problem_title(body: bytes | None) -> str:
-    """Return the title of an RFC 9457 problem; empty if the body is none."""
     if not body or len(body) > _MAX_ERROR_BYTES or not body.lstrip().startswith(b"{"):
         return ""
     try:

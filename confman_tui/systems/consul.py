@@ -1,8 +1,5 @@
-"""Consul 1.7 and newer: its key-value store.
-
-Values are sent raw and come back as base64 in JSON. Errors are plain text, mostly with status 500, so the text tells
-their meaning. A missing key or list is an empty 404.
-"""
+"""Consul 1.7 and newer: its key-value store. Values are sent raw and come back as base64 in JSON. Errors are plain
+text, mostly with status 500, so the text tells their meaning. A missing key or list is an empty 404."""
 
 from __future__ import annotations
 
@@ -56,7 +53,7 @@ _AGENT_RETRIES: Final = 4
 _REFRESH_EVERY_POLLS: Final = 40
 """Term and voting status are re-read after this many polls without a change."""
 _EARLY_REFRESH_POLLS: Final = (1, 3, 7, 15)
-"""They are also re-read at these polls: a restarted server learns only later that it has lost its vote."""
+"""Extra polls at which they are re-read: a restarted server learns only later that it has lost its vote."""
 
 _OUTCOME_BY_STATUS: Final = {
     200: Outcome(Meaning.DONE, False),
@@ -147,10 +144,8 @@ class Consul:
     )
 
     def status(self, code: int, body: bytes) -> Status:
-        """Parse ``/v1/agent/self``, which names the leader by its Raft address.
-
-        A non-voter counts as a learner: a read replica always, a restarted server for 10 to 25 s.
-        """
+        """Parse ``/v1/agent/self``, which names the leader by its Raft address. A non-voter counts as a learner: a read
+        replica always, a restarted server for 10 to 25 s."""
         try:
             answer = json.loads(body)
             if "Server" in answer["Config"] and not answer["Config"]["Server"]:
@@ -319,7 +314,6 @@ class Consul:
         return _List(beginning, "keys&separator=/", names.get)
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
-        """Count keys by listing them, since Consul has no count."""
         left_out = tuple(f"{name}/" for name in without)
         return _List(beginning, "keys", lambda key: int(not key.startswith(left_out)))
 
@@ -339,11 +333,8 @@ def _path(key: str) -> str:
 
 
 class _StatusReader:
-    """Polls a server's role with small requests: ``/v1/status/leader`` and ``/v1/operator/raft``.
-
-    Only ``/v1/agent/self`` (8 KB) has the term and the server's identity. It is read now and then, after a change,
-    while the server has no vote, and if the token may not list the servers.
-    """
+    """Polls a server's role with small requests. Only ``/v1/agent/self`` (8 KB) has the term and identity; it is read
+    periodically, after a change, while the server has no vote, and if the token may not list the servers."""
 
     def __init__(self, consul: Consul) -> None:
         self._consul = consul
@@ -374,7 +365,7 @@ class _StatusReader:
             if known.proxy:
                 self.status_request = _LEADER_REQUEST
                 return None
-            # without a leader, a server that has just started holds that request for 7 s
+            # without a leader, a server that has just started blocks that request for 7 s
             if known.leader is not None and self._may_list:
                 self.status_request = _SERVERS_REQUEST
                 return None
@@ -384,7 +375,7 @@ class _StatusReader:
         if known.ready and not (known.learner or due):
             self.status_request = _LEADER_REQUEST
         if known.vitals is not None:
-            self._known = replace(known, vitals=None)  # they are true only of this moment
+            self._known = replace(known, vitals=None)  # vitals must not be cached
         return known
 
     def _client_agent_status(self, known: Status, code: int, body: bytes) -> Status | None:

@@ -1,7 +1,7 @@
-"""etcd 3.4 and newer, in the form of its JSON gateway. For gRPC, see `confman_tui.systems.etcd_messages`.
+"""etcd 3.4 and newer, through its JSON gateway. For gRPC, see `confman_tui.systems.etcd_messages`.
 
-Everything is a POST with a JSON body; keys and values are base64, and 64-bit numbers are texts. Fields that are zero,
-false or empty are left out. Builds differ in the blanks behind commas, and in the HTTP status of the same error.
+Every request is a JSON POST; keys and values are base64, and 64-bit numbers are strings. Fields that are zero, false or
+empty are omitted. Builds differ in the spaces after commas, and in the HTTP status of the same error.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ _T = TypeVar("_T")
 
 _JSON: Final = {"Content-Type": "application/json"}
 _REQUIRE_LEADER_HEADERS: Final = {**_JSON, "Grpc-Metadata-Hasleader": "true"}
-"""With these, a leaderless node fails at once instead of after 7 s. Not for serializable reads or the status."""
+"""A leaderless node then fails at once instead of after 7 s. Not for serializable reads or the status."""
 _LINEARIZABLE: Final = "linearizable"
 _SERIALIZABLE: Final = "serializable"
 _MAX_ERROR_BYTES: Final = 64 * 1024
@@ -63,7 +63,7 @@ _VALUE: Final = b'"value":"'
 _DONE: Final = Outcome(Meaning.DONE, False)
 _ERROR_MEANINGS: Final = (
     ("no leader", Meaning.NO_LEADER, True),
-    # only reads are answered so
+    # only reads get this error
     ("leader changed", Meaning.NO_LEADER, True),
     # usually nothing was proposed, but Raft can also return this after it took the proposal
     ("context deadline exceeded", Meaning.NO_LEADER, False),
@@ -254,7 +254,6 @@ class Etcd:
         return self.swap(namespace, key, FUTURE_REVISION, value)
 
     def swap_result(self, body: bytes) -> Swap:
-        """See `Swaps`."""
         answer = json.loads(body)
         if answer.get("succeeded") is True:
             return Swap(True, Versioned(int(answer["header"]["revision"])))

@@ -46,11 +46,8 @@ def vitals_of(status: Mapping[str, Any]) -> Vitals:
 
 
 def _quorum_read_succeeded(code: int, body: bytes) -> bool | None:
-    """Return whether a quorum confirmed the read; None if unclear.
-
-    A refusal counts, since etcd checks permissions afterwards. ``/health`` does the same, but on 3.4 appends to the
-    log.
-    """
+    """Return whether a quorum confirmed the read (a refusal counts: etcd checks permissions afterwards); None if
+    unclear. ``/health`` does the same, but on 3.4 appends to the log."""
     if (code == 200 and b'"header"' in body) or b"user name is empty" in body or b"permission denied" in body:
         return True
     return False if code >= 500 and b"leader changed" not in body else None

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 class Method(NamedTuple):
     name: str
     messages: str
-    """The names of its messages, without ``Request`` and ``Response``."""
+    """The common prefix of its ``…Request`` and ``…Response`` message names."""
     streaming: bool = False
     """Whether it returns any number of messages. The gateway sends each as a line ``{"result": ...}``."""
 

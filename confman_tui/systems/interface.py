@@ -1,8 +1,5 @@
-"""The interface of a Raft system as a client sees it: how requests are built, and what responses mean.
-
-Implementations do no I/O; `clients` and `load` send the requests. Keys live in namespaces, which are key prefixes on a
-system that has none.
-"""
+"""The interface of a Raft system: how requests are built, and what responses mean. Implementations do no I/O; `clients`
+and `load` send the requests. Keys live in namespaces, which are key prefixes on a system that has none."""
 
 from __future__ import annotations
 
@@ -48,7 +45,7 @@ class Meaning(StrEnum):
 
 
 UNKNOWN_CLIENT = (Meaning.LOGIN, Meaning.FORBIDDEN)
-"""How a request without credentials is refused: with a client certificate, as forbidden."""
+"""The ways a request without credentials is refused; with a client certificate, it is FORBIDDEN."""
 
 
 class Outcome(NamedTuple):
@@ -62,20 +59,16 @@ class Outcome(NamedTuple):
 
 
 class Request(NamedTuple):
-    """One HTTP request."""
-
     method: str
     path: str
-    """With special characters escaped."""
+    """The URL path, with special characters escaped."""
     body: bytes | None = None
     headers: Mapping[str, str] = {}
-    """Besides those of `System.headers`."""
+    """Headers in addition to those of `System.headers`."""
 
 
 @dataclass(frozen=True, slots=True)
 class Namespace:
-    """A namespace, as listed."""
-
     path: str
     description: str | None = None
     owner: str | None = None
@@ -83,8 +76,6 @@ class Namespace:
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """A key with its namespace and value."""
-
     namespace: str
     key: str
     value: str = field(repr=False)
@@ -111,7 +102,6 @@ class Access:
     system: str = "confman"
     """The system's reference in `confman_tui.systems.registry`."""
     account: Account | None = None
-    """The user to log in as, on systems with tokens."""
     consistency: str = ""
     """The read consistency: one of `Facts.consistencies`, or empty for the system's default."""
     protocol: str = HTTP
@@ -123,7 +113,7 @@ class Status:
 
     leads: bool
     ready: bool
-    """Whether it knows a leader. (Writes may fail all the same.)"""
+    """Whether the node knows a leader. Writes may still fail."""
     term: int | None
     leader: str | None
     """The leader, as nodes name each other: by base URL or by member ID."""
@@ -141,7 +131,7 @@ class Status:
     vitals: Vitals | None = field(default=None, compare=False)
     """None if the system has none, or this status is remembered from an earlier response."""
     detail: str = ""
-    """Why it is not ready, if it says so."""
+    """The node's reason for not being ready, if it gives one."""
 
 
 class StatusError(ValueError):
@@ -157,7 +147,7 @@ class KnownValue(NamedTuple):
     """The value that a key must have, computed on demand because there may be a million keys."""
 
     size: int
-    """In characters, which are printable ASCII without quotes and backslashes."""
+    """The length in characters, which are printable ASCII without quotes and backslashes."""
     first: Callable[[int], str]
     """Returns the value's first n characters."""
 
@@ -177,7 +167,7 @@ class Read(Protocol):
 
 
 class Listing(Protocol[T_co]):
-    """Reads a list of any length, as its bytes come, with as many requests as it takes."""
+    """Parses a list of any length incrementally, over as many requests as it takes."""
 
     request: Request | None
     """The next request; None: the list is complete."""
@@ -196,10 +186,8 @@ class Writer(Protocol):
     headers: Mapping[str, str]
 
     def __call__(self, rest: str, value: bytes) -> tuple[str, bytes, bytes]:
-        """Return a write's path, its body, and the ``proof`` bytes that `is_done` expects in the response.
-
-        ``rest`` is the key after the prefix (letters, digits, hyphens); ``value`` comes from `System.encoded`.
-        """
+        """Return a write's path, its body, and the ``proof`` bytes that `is_done` expects in the response. ``rest`` is
+        the key after the prefix (letters, digits, hyphens); ``value`` comes from `System.encoded`."""
 
     def is_done(self, body: bytes | None, proof: bytes) -> bool:
         """Return whether the body of a 200 confirms the write that `__call__` returned ``proof`` for."""
@@ -212,11 +200,10 @@ class Facts:
     name: str
     """The name in options, settings and files, such as ``etcd``."""
     title: str
-    """The name in sentences."""
     ports: tuple[int, ...]
     """The default ports of a cluster's nodes on one host."""
     largest_value: int
-    """Bytes of the largest value."""
+    """The size limit of a value in bytes."""
     any_node_writes: bool
     """Whether followers forward writes; otherwise they redirect to the leader."""
     request_timeout_s: float
@@ -229,7 +216,7 @@ class Facts:
     """If False, namespaces are only key prefixes and need not be created."""
     ignores_case: bool
     longest_election_timeout_s: float
-    """With the system's default configuration."""
+    """The upper bound with the system's default configuration."""
     remarks: Mapping[int, str] = field(default_factory=dict)
     """Caveats on a run's results, by the minimum size of written values in bytes; 0: for every run."""
     compresses: bool = False
@@ -238,11 +225,11 @@ class Facts:
     """By consistency (empty if there is no choice): why reads may be stale, or empty if they are promised to be
     linearizable. For a consistency that is left out, the promise is reported as unknown."""
     after_cleaning: str = ""
-    """Text that says what remains after all keys were deleted."""
+    """Text that says what remains in the cluster after all keys were deleted."""
     advice: Mapping[Meaning, str] = field(default_factory=dict)
     """What the user can do about a refused request, worded to follow a colon."""
     advice_by_reason: Mapping[str, str] = field(default_factory=dict)
-    """Replaces `advice` where the server's reason contains the key."""
+    """Advice by part of the server's reason; takes precedence over `advice`."""
     connection_limit: int = 0
     """Connections that a node accepts from one address by default; 0: any number."""
     connection_limit_setting: str = ""
@@ -288,7 +275,7 @@ class Metrics:
     path: str
     """Empty if the system has none."""
     series: Mapping[str, Sequence[Series]]
-    """By field of `confman_tui.clients.metrics.totals.NodeTotals`: what is summed there."""
+    """The series to sum for each field of `confman_tui.clients.metrics.totals.NodeTotals`."""
     space: tuple[Series, Series] | None = None
     """The series of the quota and of the bytes in use; None if there is no quota."""
     health: HealthSeries = field(default_factory=HealthSeries)
@@ -328,8 +315,7 @@ class System(Protocol):
     def outcome(self, code: int, body: bytes | None) -> Outcome:
         """Classify a response. Never raises."""
 
-    def encoded(self, value: bytes) -> bytes:
-        """Encode a UTF-8 value for a request's body."""
+    def encoded(self, value: bytes) -> bytes: ...
 
     def writer(self, namespace: str, beginning: str) -> Writer:
         """Return a writer for the keys of this namespace that start with ``beginning``."""
@@ -340,11 +326,8 @@ class System(Protocol):
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
     ) -> Read:
-        """Prepare a read of one key. An empty ``consistency`` means the system's default.
-
-        `Read.is_in` checks responses against the ``known`` value, if given, keeping at most its first ``compared``
-        characters for that.
-        """
+        """Prepare a read of one key. An empty ``consistency`` means the system's default. `Read.is_in` checks responses
+        against the ``known`` value, if given, storing at most its first ``compared`` characters."""
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
         """Build a request that creates or updates a namespace; None if the system has no namespaces."""
@@ -352,8 +335,7 @@ class System(Protocol):
     def delete(self, namespace: str, key: str | None = None) -> Request:
         """Build a request that deletes a key or, without ``key``, the namespace with all its keys."""
 
-    def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
-        """List a namespace's entries, with their values unless ``values`` is False."""
+    def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]: ...
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
         """List all namespaces; on a system without namespaces, those of ``among`` that have keys."""

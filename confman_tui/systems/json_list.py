@@ -11,11 +11,11 @@ ITEM_CHARACTERS: Final = 1024 * 1024
 """The size limit of one item. Values of 64 KB and more are not listed, and a character takes at most six."""
 _WHITESPACE = " \t\r\n"
 _NUMBER_CHARS = "0123456789.eE+-"
-"""``0.`` would be parsed as 0 and a rest, but may become 0.5 with the next bytes."""
+"""Characters that may continue a number: ``0.`` would be parsed as 0, but may become 0.5 with the next bytes."""
 
 
 class ListParser:
-    """Takes bytes and returns the items that are complete."""
+    """An incremental parser of a JSON list: takes bytes and yields the complete items."""
 
     def __init__(self, *, part: bool = False) -> None:
         """Create a parser. With ``part``, the list is inside a larger document, and what follows it is ignored."""

@@ -49,7 +49,7 @@ class MemberList:
 
     @property
     def identity(self) -> tuple[str, ...]:
-        """See `Status.identity`."""
+        """The cluster's ID or, without one, its members' IDs (as `Status.identity`)."""
         return (self.cluster_id,) if self.cluster_id else tuple(member.id for member in self.members)
 
 
@@ -70,7 +70,7 @@ class ListsMembers(Protocol):
 
 @runtime_checkable
 class ReportsLiveness(Protocol):
-    """A `System` that can be asked which members have failed."""
+    """A `System` that reports which members have failed."""
 
     liveness_request: Request
 

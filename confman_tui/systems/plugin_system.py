@@ -263,10 +263,8 @@ class _StatusReader:
 
 
 def member_list(found: Sequence[public.Member], endpoints: int) -> MemberList | None:
-    """Convert a plug-in's members. Without IDs, return None if all are voters and match the endpoints in number.
-
-    Raise ClusterError for any other list without IDs, and for an implausible one.
-    """
+    """Convert a plug-in's members. Without IDs, return None if all are voters and match the endpoints in number. Raise
+    ClusterError for any other list without IDs, and for an implausible list."""
     if not 0 < (voters := sum(one.voter for one in found)) <= len(found) <= MAX_MEMBERS:
         raise ClusterError(f"the cluster lists no voter, or more than {MAX_MEMBERS} members")
     if any(one.id is None for one in found):

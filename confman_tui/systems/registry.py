@@ -1,7 +1,5 @@
-"""Finds a system by its reference: a built-in's name, an entry point's name or a file, followed by any options.
-
-A reference such as ``vault?mount=kv`` is all that another process needs to load the same system.
-"""
+"""Finds a system by its reference: a built-in's name, an entry point's name or a file, followed by any options. A
+reference such as ``vault?mount=kv`` is all that another process needs to load the same system."""
 
 from __future__ import annotations
 
@@ -106,7 +104,7 @@ def _run_file(path: str) -> ModuleType:
 
 
 def _only_system(found: Any) -> Any:
-    """Return the `Plugin` or `System` itself, or the one that a module defines."""
+    """Return the given `Plugin` or `System`, or the only one that the given module defines."""
     candidates = [found]
     if isinstance(found, ModuleType):
         classes = [one for one in vars(found).values() if isinstance(one, type) and one.__module__ == found.__name__]

@@ -15,8 +15,7 @@ class ForwardsReads(Protocol):
     progress_request: Request
 
     def progress(self, body: bytes) -> Vitals:
-        """Parse the node's commit and applied index (None without a Raft log). Raises ValueError, KeyError or
-        TypeError."""
+        """Parse the commit and applied index (None without a Raft log). Raises ValueError, KeyError or TypeError."""
 
     def local_read(self, namespace: str, key: str) -> Read: ...
 

@@ -24,7 +24,7 @@ class DataHash(NamedTuple):
     """How to get a hash of a member's data."""
 
     request: Callable[[int], Request]
-    """Takes the revision."""
+    """Builds the request for the hash at a revision."""
     parse: Callable[[bytes], tuple[int, int]]
     """Returns the compacted revision and the hash in a 200. Raises ValueError, KeyError or TypeError."""
 
@@ -46,8 +46,6 @@ class Signs:
 
 @runtime_checkable
 class OffersSigns(Protocol):
-    """A `System` that offers these health checks."""
-
     signs: Signs
 
 

@@ -15,7 +15,7 @@ _AUTO = "auto"
 
 
 class Vault(Plugin):
-    """Each key is a secret with the one field ``value``."""
+    """The plug-in for Vault. Each key is a secret with the one field ``value``."""
 
     name = "Vault"
     ports = (8200,)

@@ -8,11 +8,8 @@ from dataclasses import dataclass, field
 
 @dataclass(frozen=True, slots=True)
 class Alarm:
-    """An alarm that is active in the cluster."""
-
     name: str
     raft_id: str = ""
-    """The ID of the member that raised the alarm."""
     blocks_writes: bool = True
 
 
@@ -37,7 +34,7 @@ class HealthSeries:
     """Names of the Prometheus series with health data; empty where the system has none."""
 
     quota: str = ""
-    """In bytes."""
+    """The series of the storage quota in bytes."""
     commits: str = ""
     """A counter of committed entries, for a system whose status has no commit index."""
     peers: str = ""

@@ -62,8 +62,7 @@ from confman_tui.tui.widgets.scenario_table import ScenarioTable
 TICK_S = 0.25
 """Minimum time between two redraws of gauges and counters."""
 STEADY_REDRAW_S = 1.2
-"""The longest wait for a redraw during a steady run. Such a run is otherwise redrawn only on a new sample, because each
-redraw delays this process's load by some milliseconds."""
+"""Longest wait for a redraw in a steady run, which otherwise draws only per sample: redraws delay the load."""
 TIMELINE_TICKS, SECOND_TICKS, IDLE_TICKS = 2, 4, 8
 """Ticks between redraws: of the timeline while it changes, of everything else, and of charts while idle."""
 
@@ -75,10 +74,9 @@ def actions_by_command(table: KeyTable) -> ActionsByCommand:
 
 
 def bindings(table: KeyTable) -> list[BindingType]:
-    """Return the bindings of a table's actions, plus ^C and ^L, which every app has."""
     return [
         *(Binding(a.key, a.command, a.label, show=False, tooltip=a.help, id=a.id) for a in table.actions),
-        # Terminals send it for ^C; the screen is in raw mode, so no signal comes.
+        # The terminal is in raw mode, so ^C arrives as a key, not as a signal.
         Binding("ctrl+c", "interrupt", "quit", show=False, priority=True),
         Binding("ctrl+l", "repaint", "draw again", show=False, priority=True),
     ]
@@ -157,7 +155,6 @@ class ConfmanApp(
     # -- events and time --------------------------------------------------------------------------------------------
 
     def on_events_arrived(self, message: EventsArrived) -> None:
-        """Apply the new events to the state, and draw what changed."""
         news = sampled = False
         for at, event in self.take_events():
             self.history.apply(event)
@@ -178,7 +175,6 @@ class ConfmanApp(
             self.draw()
 
     def take_events(self) -> Iterable[tuple[float, Event]]:
-        """Return (time, event) for each event since the last call, oldest first."""
         now = self.options.clock()
         return [(now, event) for event in self.mailbox.take()]
 
@@ -262,7 +258,6 @@ class ConfmanApp(
         return True if self.why_unavailable(asked.id) is None else None
 
     def why_unavailable(self, action: str) -> str | None:
-        """Return a sentence that says why the action is unavailable now, or None if it is available."""
         return why_unavailable(action, self.key_context())
 
     async def run_action(
@@ -271,7 +266,6 @@ class ConfmanApp(
         default_namespace: DOMNode | None = None,
         namespaces: Mapping[str, DOMNode] | None = None,
     ) -> bool:
-        """Run the action as `App.run_action` does or, if it is unavailable, show the reason."""
         if await super().run_action(action, default_namespace, namespaces):
             return True
         _, name, parameters = textual_actions.parse(action) if isinstance(action, str) else action

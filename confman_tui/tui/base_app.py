@@ -77,9 +77,7 @@ class BaseApp(CrashKeepingApp):
         self.dashboard = Dashboard(self.window, self.renderer, self.state, start_keys(options.keymap))
         self.drill_plan = (options.drill_fault, options.drill_rounds)
         self.sweep_sizes = options.sweep_sizes
-        """Key counts that the next sweep's dialog suggests."""
         self.frozen_frame: Frame | None = None
-        """The frame that the panes keep showing while the view is frozen."""
         self.closing_since: float | None = None
         self._lag = lag or LagMeter()
         self._text_drawn_at = 0.0
@@ -148,7 +146,6 @@ class BaseApp(CrashKeepingApp):
         return Frame(self.state, self.history, now, behind, self._lag.worst(), self.closing_since)
 
     def draw_soon(self) -> None:
-        """Draw everything now, or once `MIN_REDRAW_GAP_S` has passed since the last redraw."""
         gap = self.loop_time() - self._text_drawn_at
         if gap >= MIN_REDRAW_GAP_S:
             self.draw(Panes.ALL)

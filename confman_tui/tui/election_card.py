@@ -56,8 +56,7 @@ def seconds_of(election: Election) -> float:
 def bar(
     election: Election, width: int, look: ThemeStyles, *, full_bar_s: float = 0.0, now: float | None = None
 ) -> Content:
-    """Draw the steps to scale: ``width`` cells stand for ``full_bar_s`` or, if that is 0, for the whole election. An
-    ongoing election's bar extends to ``now``."""
+    """Draw the steps to scale, up to ``now`` if ongoing. ``width`` cells are ``full_bar_s`` (0: the election)."""
     ends = [(STEPS[place][:2], end) for place, end in election_text.step_ends(election).items()]
     if now is not None:
         ends.append((awaited_step(election), max([now - election.origin, *(after for _, after in ends)])))
@@ -77,7 +76,6 @@ def bar(
 def step_lines(
     election: Election, width: int, look: ThemeStyles, *, ongoing: bool = False, last: tuple[str, str] = ("", "")
 ) -> list[Content]:
-    """Return each step with its glyph and its seconds, then ``last`` (text, style), wrapped to ``width``."""
     parts = [
         (f"{step.glyph} ", f"{step.word} {numbers.short_seconds(step.after_s)}", step.word)
         for step in observed_steps(election)
@@ -129,7 +127,6 @@ def _downtime_text(election: Election) -> str:
 
 
 def text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
-    """Return the whole card as one line of plain text, for the clipboard and for small terminals."""
     steps = ", ".join(f"{step.word} {numbers.short_seconds(step.after_s)}" for step in observed_steps(election))
     head = ("" if election.stalled else "election after ") + cause(election, names)
     if election.cause is ElectionCause.SPURIOUS:
@@ -141,7 +138,6 @@ def text(election: Election, names: Mapping[str, str], *, ongoing: bool = False)
 
 
 def _evidence_text(election: Election, names: Mapping[str, str]) -> str:
-    """Return the evidence for the cause (an injected fault needs none), and the stalled writes."""
     stuck = stalled_writes_text(election, lambda node: name_of(node, names)) if election.stuck_writes else ""
     return "; ".join(filter(None, ("" if election.fault is not None else election.evidence, stuck)))
 
@@ -210,7 +206,6 @@ def one_line(
 
 
 def bars(elections: Sequence[tuple[str, Election]], width: int, look: ThemeStyles) -> list[Content]:
-    """Return a labelled bar for each election, all on one time scale, and the legend."""
     whole = max((seconds_of(election) for _, election in elections), default=0.0)
     if whole <= 0:
         return []

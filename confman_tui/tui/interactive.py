@@ -70,12 +70,12 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
         restore()
 
     def on_first(name: str) -> None:
-        if app.closing_since is not None or screen_is_gone:  # a key has already asked for the end
+        if app.closing_since is not None or screen_is_gone:  # the user has already quit
             signals.schedule_forced_exit(in_haste)
             app.request_quit_now(errors.EXIT_INTERRUPTED)
             return
         app.request_quit(errors.EXIT_INTERRUPTED)
-        session.quit()  # on its own, since a terminal that accepts no output blocks the screen
+        session.quit()  # on its own, since a terminal that accepts no output blocks the TUI
 
     with signals.handle_exit_signals(on_first, lambda name: app.request_quit_now(errors.EXIT_INTERRUPTED), in_haste):
         try:
@@ -95,7 +95,6 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
 
 
 def _final_exit_code(app: ConfmanApp, session: SessionThread, *, ended: bool) -> int:
-    """Print what went wrong, and return the exit code. ``ended`` says whether the session has ended."""
     from confman_tui.tui.run_app import report_exit_code
 
     reasons = app.state.exit_reasons

@@ -16,7 +16,6 @@ class LagMeter:
         self._handle: asyncio.TimerHandle | None = None
 
     def start(self) -> None:
-        """Start measuring; needs a running event loop."""
         loop = asyncio.get_running_loop()
         due = loop.time() + self.INTERVAL_S
         self._handle = loop.call_at(due, self._fire, due)

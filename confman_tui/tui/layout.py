@@ -22,13 +22,11 @@ ELECTION_ROWS = 5
 MIN_LOG_ROWS = 4
 """Rows that the log needs, its frame included."""
 MIN_GRAPH_ROWS = 6
-"""Rows that a graph needs inside its frame."""
 TABLE_ROWS, GOOD_GRAPH_ROWS = 6, 13
 """The table scrolls beyond `TABLE_ROWS` scenarios, unless the graphs can keep `GOOD_GRAPH_ROWS` rows."""
 TWO_GRAPHS_WIDTH = 80
 
 METRICS_WIDTH = 120
-"""From this width on, cards can have a line for the nodes' own metrics."""
 METRICS_MIN_GRAPH_ROWS = 12
 
 
@@ -44,7 +42,7 @@ class CardStyle(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """The dashboard's layout: rows per pane, top to bottom, never more than the terminal has. 0 hides a pane."""
+    """The dashboard's layout: rows per pane with its frame, never more than the terminal has. 0 hides a pane."""
 
     header: int
     cards: int
@@ -62,12 +60,10 @@ class Plan:
     """Rows of the scenario table with its frame; 0: the running row replaces it."""
     running: int
     log: int
-    """Rows of the event log with its frame."""
     log_beside: bool
     last_event: int
     keys: int
     elections: int = 0
-    """Rows of the last elections with their frame."""
     histogram: bool = False
     thresholds: int = 0
 
@@ -127,8 +123,7 @@ def plan(width: int, height: int, nodes: int, scenarios: int) -> Plan:
 
 
 def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> Plan:
-    """Return the layout of `watch`: the member table, up to four graphs, elections and the log. ``members`` is 0 while
-    the health is unknown, as in recordings of earlier releases; the cards are shown then."""
+    """Return the layout of `watch`. With 0 ``members`` (health unknown, old recordings), cards replace the table."""
     base = plan(width, height, nodes, 0)
     if not base.cards:
         return replace(base, running=0, last_event=min(base.running, 1))
@@ -199,7 +194,6 @@ def with_readable_graphs(base: Plan, taken_rows: int) -> Plan:
 
 
 def _card_layout(width: int, height: int, nodes: int) -> tuple[CardStyle, int, int]:
-    """Return the cards' style, the number of columns, and the rows of one card."""
     columns = _balanced_columns(nodes, width // CARD_WIDTH)
     lines = 5 if height >= 48 else 4
     even = nodes > 3 or columns == nodes
@@ -212,7 +206,6 @@ def _card_layout(width: int, height: int, nodes: int) -> tuple[CardStyle, int, i
 
 
 def _balanced_columns(nodes: int, max_columns: int) -> int:
-    """Return the number of columns that fills the rows most evenly; 0 if none fits."""
     if max_columns < 1:
         return 0
     return ceil(nodes / ceil(nodes / min(max_columns, nodes)))

@@ -89,7 +89,6 @@ class Mailbox:
         self._cluster = event
 
     def take(self) -> list[Event]:
-        """Remove and return all queued events, oldest first."""
         with self._lock:
             events: list[Event] = list(self._history)
             self._history.clear()

@@ -20,7 +20,6 @@ def short_interval(seconds: float) -> str:
 
 
 def minutes(seconds: float) -> str:
-    """Return a duration as ``00:07``, or with hours as ``1:02:03``."""
     whole = max(0, int(seconds))
     hours, rest = divmod(whole, 3600)
     text = f"{rest // 60:02d}:{rest % 60:02d}"

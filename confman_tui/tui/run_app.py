@@ -27,7 +27,6 @@ def run(session: SessionCommands, options: UiOptions) -> int:
 
 
 def run_and_report(app: ConfmanApp) -> None:
-    """Run ``app`` and then, with the terminal restored, print its summary or its crash."""
     app.run()
     if app.crash is not None:
         app.session.quit()

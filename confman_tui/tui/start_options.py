@@ -19,7 +19,7 @@ class UiOptions:
 
     output_dir: Path
     theme: str | None = None
-    """Name of a Textual theme; None or an unknown one: the default dark one."""
+    """The name of a Textual theme; the default dark theme if None or unknown."""
     keymap: Mapping[str, str] = field(default_factory=lambda: MappingProxyType({}))
     """Binding id to keys (comma separated), from the settings file."""
     remember_theme: Callable[[str], object] | None = None
@@ -32,9 +32,8 @@ class UiOptions:
     thresholds: tuple[str, ...] = ()
     max_rate: float | None = None
     trial_s: float = TRIAL_S
-    """The trial length that the capacity dialog suggests, as it does ``thresholds`` and ``max_rate``."""
+    """The trial length that the capacity dialog suggests, along with ``thresholds`` and ``max_rate``."""
     read_only: bool = False
-    """Whether this is ``confman-tui watch``: no load and no faults."""
     ends_after_s: float | None = None
     """After this many seconds the program ends by itself; None: it does not."""
     quit_limit_s: float = 5.0

@@ -23,9 +23,8 @@ _SPACES = {"\n", "\r", "\t", "\v", "\f", "\u2028", "\u2029", "\u0085"}
 
 
 def clean(text: str, limit: int = MAX_CHARACTERS) -> str:
-    """Return ``text`` as one line of printable characters. Whitespace becomes spaces, C0 controls their symbols (␛),
-    other controls and lone surrogates U+FFFD. Zero-width marks are dropped, because the terminal and the layout would
-    disagree on their width. Letters of any script stay."""
+    """Return ``text`` as one printable line: whitespace becomes spaces, C0 controls symbols (␛), other controls and
+    lone surrogates U+FFFD. Zero-width marks are dropped, since terminal and layout disagree on their width."""
     return _cleaned(text[: limit * 2], limit)
 
 
@@ -113,7 +112,6 @@ class Part:
     """The rank at which ``short`` is used; by default ``rank``."""
 
     def next_rank(self, shortened: bool) -> int:
-        """Return the rank at which this piece is next shortened or dropped."""
         return self.rank if shortened or not self.short or self.short_rank is None else self.short_rank
 
 

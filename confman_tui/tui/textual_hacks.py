@@ -1,7 +1,5 @@
-"""All uses of Textual's private names. Each entry says what would make it unnecessary.
-
-Written for Textual 8.2; `tests/tui/test_textual_hacks.py` fails where a newer one differs.
-"""
+"""All uses of Textual's private names, each with what would make it unnecessary. Written for Textual 8.2;
+`tests/tui/test_textual_hacks.py` fails where a newer version differs."""
 
 from __future__ import annotations
 
@@ -146,12 +144,9 @@ def _rich(style: VisualStyle) -> Style:
 
 
 def write_only_changes() -> bool:
-    """Patch Textual's compositor to render and write changed cells only; return False if its internals differ.
-
-    Textual 8.2 renders whole lines of all widgets that meet the rectangle around all changes
-    (`Compositor._render_chops`), and writes each changed span from its widget's left edge
-    (`ChopsUpdate.render_segments`). Unnecessary once it renders changed cells only and skips repeated colours.
-    """
+    """Patch Textual's compositor to write changed cells only; return False if its internals differ. Textual 8.2 renders
+    whole lines around all changes (`Compositor._render_chops`), and writes each span from its widget's left edge
+    (`ChopsUpdate.render_segments`). Unnecessary once it renders changed cells only and skips repeated colours."""
     if not _partial_updates_possible():
         return False
     partial = Compositor.render_partial_update
@@ -189,7 +184,6 @@ class CellsUpdate(CompositorUpdate):
 
 
 def _changed_cells(compositor: Any, changes: list[Region]) -> Iterator[tuple[int, int, list[Segment]]]:
-    """Yield (line, column, cells) for each part of a changed span that one widget shows."""
     panes = [_VisibleWidget(widget, *place) for widget, place in compositor.visible_widgets.items()]
     for y, begin, end in compositor._regions_to_spans(changes):
         hidden = [(begin, end)]
@@ -220,7 +214,6 @@ class _VisibleWidget:
 
     @cached_property
     def _content(self) -> Region:
-        """The region whose cells come straight from `render_line`; empty for other widgets."""
         return (
             self._region.shrink(self._widget.styles.gutter) if isinstance(self._widget, DirectCellsWidget) else Region()
         )
@@ -265,7 +258,7 @@ def shown_rows(app: App[Any]) -> list[Strip]:
     return app.screen._compositor.render_strips()
 
 
-# -- terminals that are closed while the screen runs -------------------------------------------------------------------
+# -- terminals that are closed while the TUI runs ----------------------------------------------------------------------
 
 
 class _HangupSafeFile(io.TextIOBase):
@@ -307,7 +300,6 @@ class PasteTimeoutParser(XTermParser):
     def __init__(self, debug: bool = False) -> None:
         super().__init__(debug)
         self._last = ""
-        """The latest input, long enough to contain a paste's start or end marker."""
         self._last_input_at = 0.0
         self._pasting = False
 
@@ -325,11 +317,9 @@ class PasteTimeoutParser(XTermParser):
 
 
 class HangupSafeDriver(LinuxDriver):
-    """Textual's driver, changed so that the app ends when its terminal is gone, and resumes after any stop.
-
-    In Textual 8.2 a write error ends the writer thread, and the event loop then blocks for ever on its full queue.
-    After SIGSTOP it starts a second input thread; after SIGTSTP it leaves the screen empty.
-    """
+    """Textual's driver, changed to end the app when its terminal is gone, and to resume after any stop. In Textual 8.2
+    a write error ends the writer thread, whose full queue then blocks the event loop; after SIGSTOP it starts a second
+    input thread, and after SIGTSTP it leaves the terminal empty."""
 
     def __init__(self, app: App[Any], **options: Any) -> None:
         super().__init__(app, **options)

@@ -34,8 +34,6 @@ def idle_key(run_id: str) -> str:
 
 
 class WriteClient(Protocol):
-    """What the probe needs from `ClusterClient`."""
-
     def attempt_put(
         self, node: str, namespace: str, key: str, value: str, timeout_s: float = 2.0
     ) -> Awaitable[WriteAttempt]:
@@ -102,7 +100,6 @@ class WriteProbe:
 
     @property
     def key_prefix(self) -> str:
-        """The prefix of this probe's keys, which no other probe has."""
         return key_prefix(self._run_id)
 
     @property
@@ -125,7 +122,6 @@ class WriteProbe:
             self._interval_changed.set()
 
     def start(self) -> None:
-        """Start probing, unless the probe is already running."""
         if self._loop is None:
             self._loop = asyncio.get_running_loop().create_task(self._run(), name="write-probe")
             self._loop.add_done_callback(self._on_task_done)
@@ -172,7 +168,7 @@ class WriteProbe:
             self._send(self._next_node(nodes), at)
 
     def write_now(self, node: str) -> None:
-        """Write at once to a new leader: users may be stalled on the old one, and its turn may be two intervals
+        """Write to a new leader at once: users may be stalled on the old one, and its turn may be two intervals
         away."""
         if self._loop is not None and self._probe_s and len(self._in_flight) < self._max_in_flight:
             self._send(node, self._clock())

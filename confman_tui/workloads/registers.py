@@ -31,7 +31,6 @@ def register_value(run_id: str, value: int) -> str:
 
 
 def parse_register_value(run_id: str, text: str) -> int | None:
-    """Return the number in a `register_value`, or None for any other text."""
     found = re.fullmatch(rf"(?a)register {re.escape(run_id)} ([1-9]\d{{0,8}})", text)
     return int(found[1]) if found else None
 
@@ -54,10 +53,8 @@ class RegisterWorkload:
         pace: RegisterPace,
         clock: Clock,
     ) -> None:
-        """``nodes`` are read; ``writers_nodes`` returns at least one node to write to, the best first.
-
-        ``report`` receives each finished operation.
-        """
+        """``writers_nodes`` returns at least one node to write to, the best first; ``report`` gets each finished
+        operation."""
         self._client = client
         self._nodes = tuple(nodes)
         self._writers_nodes = writers_nodes

@@ -26,7 +26,7 @@ class _Period:
 
 
 class Violations:
-    """Counts violated writes by second and node, so that millions of them take no room."""
+    """Counts durability violations by second and node, so that millions of them take little memory."""
 
     def __init__(self) -> None:
         self._seconds: dict[tuple[Breach, str, int], _Period] = {}

@@ -65,7 +65,6 @@ class NodeReader:
 
     @property
     def aborted(self) -> bool:
-        """Whether reading was stopped or no node is left."""
         return self._stop.is_set() or not self.nodes
 
     async def gather(self, reads: Iterable[Awaitable[None]]) -> None:

@@ -66,7 +66,6 @@ class KeyExpectation:
         return self.outcome is WriteOutcome.ACKNOWLEDGED
 
     def violated_by(self, digest: int) -> bool:
-        """Return whether a required value is missing or wrong. A lagging follower may still correct that."""
         return self.must_exist and digest not in self.allowed
 
     def classify(self, digest: int | None) -> KeyState:
@@ -135,7 +134,6 @@ def broken_key(
     node_states: Mapping[str, KeyState],
     behind: Collection[str] = (),
 ) -> BrokenKey:
-    """Describe a violation, with the key's state on each configured node."""
     holds = {}
     for node in configured:
         words = _STATE_TEXT[node_states[node]] if node in node_states else "not read"
@@ -163,8 +161,7 @@ class VerificationCounts:
     violations: Violations = field(default_factory=Violations)
 
     def apply_to(self, verification: Verification, outcomes: tuple[int, int, int]) -> Verification:
-        """Return ``verification`` with these counts. ``outcomes`` counts acknowledged, failed and indeterminate
-        writes."""
+        """Return ``verification`` with these counts and the acknowledged, refused and indeterminate ``outcomes``."""
         names = ("checked", "lost", "diverged", "stale", "not_caught_up", "unproven", "recovered", "phantom")
         counts = {name: getattr(self, name) for name in names}
         counts.update(zip(("acknowledged", "refused", "unknown"), outcomes, strict=True))

@@ -47,7 +47,6 @@ class Slice:
     """The latest digests, by node and key."""
 
     def digests_of(self, key: str, nodes: Iterable[str]) -> dict[str, int]:
-        """Return the key's digest on each of these nodes from which it was read."""
         return {node: self.seen[node][key] for node in nodes if key in self.seen.get(node, ())}
 
     def wrong_keys(self, node: str) -> list[str]:
@@ -77,8 +76,7 @@ def sample_writes(log: OperationLog, sample: int) -> dict[str, set[int]]:
 async def slices_of(
     log: OperationLog, namespace: str, positions: Collection[int] | None, other_keys: int
 ) -> AsyncGenerator[Slice, None]:
-    """Yield a namespace's expectations in slices of at most `MAX_SLICE_KEYS` keys; millions at once would need
-    gigabytes. All writes of one key are in the same slice."""
+    """Yield a namespace's expectations in slices of at most `MAX_SLICE_KEYS` keys, which bounds memory use."""
     several, repeats = await _rewritten_keys(log, namespace)
     work = Slice(namespace, other_keys + log.count(namespace) - repeats)
     chosen = None

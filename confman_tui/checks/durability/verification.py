@@ -144,7 +144,6 @@ class _ReadBack:
         return self.counts.checked + len(self._first_wrong_nodes)
 
     async def check_all(self, log: OperationLog, chosen: Mapping[str, Collection[int]] | None, others: int) -> None:
-        """Check the writes of all namespaces, or only those at the chosen positions."""
         for namespace in log.namespaces:
             if self._reader.aborted:
                 return
@@ -177,10 +176,8 @@ class _ReadBack:
             await self.settle()
 
     async def settle(self) -> None:
-        """Read all missing or wrong keys again and count them, except those that a stop left unread.
-
-        All slices are rechecked together, so that a node that lags in hundreds of namespaces does not cost 5 s each.
-        """
+        """Reread and count all mismatched keys (unless stopped) together, so that a lagging node costs 5 s only
+        once."""
         mismatched, firsts, self._mismatched, self._first_wrong_nodes = (
             self._mismatched,
             self._first_wrong_nodes,
@@ -210,10 +207,8 @@ class _ReadBack:
         self.counts.count(work.namespace, key, expected, shown, behind, healed=healed)
 
     async def _read_again(self, mismatched: Collection[Slice]) -> dict[str, str] | None:
-        """Reread with back-off until each node is correct, has been caught up for 5 s, or is no longer waited for.
-
-        Returns the lagging nodes with their reasons, or None after a stop.
-        """
+        """Reread with back-off while a difference may still heal. Return each lagging node's reason, or None after a
+        stop."""
         loop, reader, pauses = asyncio.get_running_loop(), self._reader, iter(RETRY_DELAYS_S)
         until = loop.time() + self._reread_s + self._wait_s
         since: dict[str, float] = {}
@@ -257,7 +252,6 @@ class _ReadBack:
         )
 
     def result(self, outcomes: tuple[int, int, int], seconds: float) -> Verification:
-        """Build the result. ``outcomes`` counts the log's acknowledged, refused and indeterminate writes."""
         counts, nodes = self.counts, len(self.counts.configured)
         read = nodes - len(self.excluded_nodes) if counts.checked else 0
         found = Verification(

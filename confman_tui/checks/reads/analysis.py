@@ -36,8 +36,6 @@ take half a minute to catch up."""
 
 
 class ReadGuarantee(StrEnum):
-    """A guarantee that a read can violate."""
-
     FRESH = "fresh"
     """A read returns no value that had already been overwritten."""
     READ_YOUR_WRITES = "read your writes"
@@ -71,8 +69,6 @@ class StaleRead:
 
 @dataclass(frozen=True, slots=True)
 class ReadsVerdict:
-    """The verdict on a run's reads of registers."""
-
     reads: int = 0
     """Reads with a valid response."""
     refused: int = 0
@@ -204,7 +200,6 @@ class Register:
         self._acknowledged: list[Operation] = []
         """The acknowledged writes. There is one writer, so their values and ends ascend together."""
         self._seen: dict[str, int] = {}
-        """The largest value that each client has read."""
 
     def add(self, write: Operation) -> None:
         """Add a finished write. Writes must be added in order."""
@@ -214,8 +209,8 @@ class Register:
             self._acknowledged.append(write)
 
     def check_read(self, read: Operation, faults: Sequence[Fault]) -> StaleRead | None:
-        """Return the read's violations, or None. A client's reads must come in order, each after the writes that ended
-        before it began."""
+        """Return the read's violations, or None. Pass reads in order, each after the writes that ended before it
+        began."""
         client, overwriting, seen = reader_name(read), None, 0
         broke = [ReadGuarantee.WRITTEN]
         if self._value_is_possible(read):
@@ -252,7 +247,6 @@ class Register:
         return write is None or write.outcome is WriteOutcome.ACKNOWLEDGED
 
     def _value_is_possible(self, read: Operation) -> bool:
-        """Return whether the read's value can have been written before the read ended."""
         if read.value == GARBAGE:
             return False
         if read.value == 0:

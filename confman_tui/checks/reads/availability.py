@@ -87,8 +87,7 @@ class ReadAvailability:
             reader.served(read.end, 0.0)
 
     def between(self, start: float, end: float, basis: Basis) -> tuple[NodeAvailability, ...]:
-        """Return each node's availability in a period. Pass `Basis.READS` if all nodes' registers were read
-        throughout."""
+        """Return each node's availability in a period. Pass `Basis.READS` only if all nodes were read throughout."""
         without = {node: _merge_and_clip(self._unserved(node, end), start, end) for node in self._nodes}
         nowhere = [(start, end)]
         for periods in without.values():

@@ -20,7 +20,7 @@ def _value_text(value: int) -> str:
 def violation_evidence(
     culprit: Operation, operations: Sequence[Operation], value_text: Callable[[int], str] = _value_text
 ) -> Evidence:
-    """Show the culprit, the last write of the value that it saw, the preceding operations, and concurrent writes."""
+    """Return bars for the violating operation, the last write of its value, and preceding and concurrent operations."""
 
     def label(one: Operation) -> str:
         expected = f"{value_text(one.revision)}→" if one.kind is Kind.CAS else ""

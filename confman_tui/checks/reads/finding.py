@@ -33,7 +33,7 @@ def read_promise(facts: Facts, consistency: str) -> tuple[bool | None, str]:
 def check_reads(
     history: RunHistory, *, strict: bool = False, promise: tuple[bool | None, str] = UNKNOWN_PROMISE
 ) -> tuple[ReadsVerdict, Finding]:
-    """Check the reads of a run's registers; ``promise``: see `read_promise`."""
+    """Check the reads of a run's registers. ``promise`` is the result of `read_promise`."""
     every, culprits = history.log.of(Kind.REGISTER_READ), list[Operation]()
     reads = list(islice(every, MAX_CHECKED_READS))
     dropped = sum(1 for _ in every)
@@ -86,7 +86,6 @@ def reads_finding(v: ReadsVerdict, *, strict: bool = False) -> Finding:
 
 
 def format_age(age_s: float | None, uncertainty_s: float) -> str:
-    """Format an age like ``0.45 ± 0.01 s``."""
     return "" if age_s is None else f"{age_s:.2f} ± {max(0.01, uncertainty_s):.2f} s"
 
 

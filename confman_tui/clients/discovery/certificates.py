@@ -21,8 +21,7 @@ CLIENT_CERTIFICATE = "the client certificate"
 _TIMEOUT_S = 2.0
 _PEM = re.compile(rb"-BEGIN CERTIFICATE-+([^-]+)")
 _VALIDITY = re.compile(rb"(?s)\x30.(?:\x17\x0d|\x18\x0f)\d+Z(?:\x17\x0d(\d{12})|\x18\x0f(\d{14}))Z")
-"""notBefore and notAfter in DER, as UTCTime or GeneralizedTime; the subject follows (RFC 5280, 4.1). The ``ssl`` module
-decodes only certificates that it has verified."""
+"""notBefore and notAfter in DER (RFC 5280, 4.1). The ``ssl`` module decodes only verified certificates."""
 
 
 class Expiry(NamedTuple):
@@ -32,7 +31,6 @@ class Expiry(NamedTuple):
     at: float
 
     def text(self, now: float) -> str:
-        """Return a sentence that says when the certificate expires or expired."""
         verb = "has expired: it was valid until" if self.at <= now else "expires on"
         return f"{self.certificate} {verb} {datetime.fromtimestamp(self.at, UTC):%Y-%m-%d %H:%M} UTC"
 

@@ -21,8 +21,6 @@ PROBE_TIMEOUT_S = 1.0
 
 @dataclass(frozen=True, slots=True)
 class DetectedSystem:
-    """The system that the nodes run."""
-
     system: System
     version: str = ""
     """From the first node that was recognised; empty if it does not report one."""
@@ -31,10 +29,7 @@ class DetectedSystem:
 async def find_system(
     nodes: Sequence[str], tls: ssl.SSLContext | None, among: Iterable[System] = SYSTEMS.values()
 ) -> DetectedSystem | None:
-    """Return the system of the first node that is recognised, or None on a timeout. No API key is sent.
-
-    Raise ClusterError if a node runs none of the systems.
-    """
+    """Return the first recognised node's system; None on a timeout, ClusterError if unknown. Sends no API key."""
     foreign: dict[str, list[str]] = {}
     systems = tuple(among)
     for system in systems:
@@ -53,7 +48,7 @@ async def find_system(
             finally:
                 for task in asking:
                     task.cancel()
-    # A node that was late with one answer may still be known by it.
+    # A node is unknown only if it responded to all probes: a late response might have identified it.
     other = next(((node, answers) for node, answers in foreign.items() if len(answers) == len(systems)), None)
     if other is None:
         return await _detect_without_status(list(foreign), tls, systems)

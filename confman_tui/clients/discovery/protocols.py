@@ -24,8 +24,6 @@ _TOO_OLD = re.compile(r"3\.[0-3]\.")
 
 @dataclass(slots=True)
 class EtcdProtocolSupport:
-    """Which protocols the etcd endpoints serve."""
-
     version: str | None = None
     """None if no endpoint responded as etcd; empty if the version needs a login."""
     lacking: dict[str, str] = field(default_factory=dict)
@@ -37,7 +35,6 @@ class _NotServedError(Exception):
 
 
 async def etcd_protocols(nodes: Sequence[str], tls: ssl.SSLContext | None) -> EtcdProtocolSupport:
-    """Request each endpoint's status over both protocols."""
     served = EtcdProtocolSupport()
     pending = {asyncio.create_task(_examine(node, tls, served)) for node in nodes}
     try:

@@ -1,7 +1,4 @@
-"""Converts etcd's messages between protobuf and the gateway's JSON, by `confman_tui.systems.etcd_messages`. No I/O.
-
-protobuf's own ``json_format`` does the same, but takes longer than all the rest of a request.
-"""
+"""Converts etcd's messages between protobuf and the gateway's JSON, faster than ``json_format``. No I/O."""
 
 from __future__ import annotations
 
@@ -31,8 +28,6 @@ to_json: Final = msgspec.json.encode
 
 
 class Codec:
-    """Converts one type of message."""
-
     def __init__(self, name: str) -> None:
         # proto2 sends every field that was set: a comparison with revision 0 must not be left out
         file = descriptor_pb2.FileDescriptorProto(name=name, syntax="proto2")

@@ -47,7 +47,6 @@ class GrpcStatus(NamedTuple):
     """How the server ended a call."""
 
     code: int
-    """The gRPC status code; 0 is success."""
     message: str = ""
     http_status: int = 200
     """Any other value comes from a proxy, or from a server without gRPC."""
@@ -124,7 +123,6 @@ class Channel:
     """
 
     def __init__(self, limit: int) -> None:
-        """Create a channel that buffers at most ``limit`` response bytes."""
         self.ready = False
         """Whether the server's settings have arrived. Before that, no request has left."""
         self.status: GrpcStatus | None = _OK

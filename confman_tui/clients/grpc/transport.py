@@ -74,7 +74,6 @@ class _Connection(asyncio.Protocol):
 
 @contextmanager
 def _httpx_errors() -> Iterator[None]:
-    """Convert gRPC errors to httpx's, which `confman_tui.clients.http_failures` classifies."""
     try:
         yield
     except (InterruptedCallError, OSError) as error:

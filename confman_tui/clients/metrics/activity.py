@@ -1,8 +1,4 @@
-"""What a node did between two scrapes of its metrics, and the sum over several scrapes.
-
-A node's counters and histograms are cumulative since its start, so only the difference of two scrapes shows what
-happened when.
-"""
+"""What a node did between two scrapes of its cumulative metrics, and the sum over several scrapes."""
 
 from __future__ import annotations
 
@@ -51,10 +47,8 @@ NO_DURATIONS = Durations()
 
 @dataclass(frozen=True, slots=True)
 class NodeActivity:
-    """What one node did from one scrape's request (``since``) to a later scrape's response (``until``).
-
-    Both times are seconds on the program's clock.
-    """
+    """What one node did from one scrape's request (``since``) to a later one's response (``until``), in clock
+    seconds."""
 
     since: float
     until: float
@@ -69,8 +63,7 @@ class NodeActivity:
     appends: Durations = NO_DURATIONS
     """The followers' AppendEntries response times, as the leader saw them."""
     applies: Durations = NO_DURATIONS
-    """Applying committed entries to the state machine. Confman counts the wait for the next entry in: an idle node
-    reports seconds."""
+    """Applying committed entries. Confman includes the wait for the next entry, so an idle node reports seconds."""
     flushes: Durations = NO_DURATIONS
     """WAL fsyncs of committed entries."""
     deleted_bytes: int = 0
@@ -108,7 +101,7 @@ class HealthMetrics:
     fsync_p99_ms: float | None = None
     fsyncs: int = 0
     latest_fsync_p99_ms: float | None = None
-    """Since the previous scrape."""
+    """The p99 of the WAL fsyncs since the previous scrape."""
     quota_bytes: int | None = None
     commits: int | None = None
     live_peers: tuple[str, ...] | None = None
@@ -121,11 +114,10 @@ class NodeScrape:
 
     node: str
     at: float
-    """When the response arrived or the scrape failed."""
     detail: str = ""
     """Why it failed, as plain text (may hold a node's text); empty if it succeeded."""
     activity: NodeActivity | None = None
-    """Since the previous scrape; None if this one failed or was the first."""
+    """The node's activity since the previous scrape; None if this scrape failed or was the first."""
     health: HealthMetrics | None = None
     hint: str = ""
     """How to get metrics, if the node refused them."""

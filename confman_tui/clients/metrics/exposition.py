@@ -18,9 +18,9 @@ from confman_tui.clients.metrics.totals import Histogram, NodeTotals
 from confman_tui.systems.interface import Series
 
 MAX_LINES: Final = 1000
-"""Three nodes need 100 lines, each further one 20."""
+"""The metrics of a cluster of three nodes need 100 lines, and 20 more for each further node."""
 MAX_LINE_CHARS: Final = 500
-"""A recorded line has up to 250."""
+"""Real nodes' lines have up to 250 characters."""
 MAX_COUNT: Final = 2**53
 """Floats are not exact above this."""
 
@@ -35,10 +35,7 @@ class ExpositionError(ValueError):
 
 
 def parse(body: bytes, wanted: Mapping[str, Sequence[Series]]) -> NodeTotals:
-    """Sum the ``wanted`` series (see `Metrics.series`) into totals, or raise ExpositionError.
-
-    A series appears only with its first event, so a missing one counts as zero.
-    """
+    """Sum the ``wanted`` series, or raise ExpositionError. A series is missing, so zero, until its first event."""
     text = body.decode("utf-8", "replace")
     if "# TYPE " not in text:
         raise ExpositionError("not Prometheus' text format")
@@ -100,7 +97,7 @@ class _Sums:
     def __init__(self) -> None:
         self.count = 0
         self.counts: Counter[str] = Counter()
-        """By series, as are the totals."""
+        """Keyed by series name with labels, as is `totals_ms`."""
         self.totals_ms: defaultdict[str, float] = defaultdict(float)
         self.p99_ms: float | None = None
         self.buckets: Counter[float] = Counter()

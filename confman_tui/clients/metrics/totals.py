@@ -21,7 +21,7 @@ class Histogram:
     buckets: Mapping[float, int] = field(default_factory=dict)
     """By upper bound in ms: how many took at most this long."""
     p99_ms: float | None = None
-    """Of the last seconds, if the node publishes a summary instead of buckets."""
+    """The p99 of the last seconds, if the node publishes a summary instead of buckets."""
 
     def since(self, before: Histogram) -> Durations:
         """Return the durations added since ``before``, which must be from the same node process."""

@@ -75,7 +75,6 @@ class AckHistory:
         return sum(counts[index] for index in range(first, last))
 
     def counts_per_bin(self, since: float, until: float) -> tuple[tuple[float, int], ...]:
-        """Return (bin start, acknowledgements) for each bin of the period, empty bins included."""
         counts = self._counts
         return tuple(
             (index / BINS_PER_SECOND, counts[index])

@@ -35,7 +35,7 @@ class Bounds:
     likely_s: float
     uncertainty_s: float
     from_poll: bool = False
-    """Whether it counts from a poll, because there was no earlier attempt."""
+    """Whether the downtime counts from a poll, because there was no earlier write attempt."""
     proven: bool = True
     """Whether the lower bound is above zero. Otherwise the cluster may only have been slow or idle."""
 
@@ -49,12 +49,12 @@ class Beginning:
     """The latest time at which writes may have become impossible."""
     leader_last_seen: float | None = None
     cold: bool = False
-    """Whether it begins with the first attempt after an idle time, which may have had to connect first."""
+    """Whether the gap begins with the first attempt after an idle time, which may have had to connect first."""
     from_poll: bool = False
 
 
 class OutageBounds:
-    """Computes the bounds from the last waits and the evidence about the nodes."""
+    """Computes the bounds of write downtime from recent write latencies, polls and failed writes."""
 
     def __init__(self) -> None:
         self.evidence = ServiceEvidence()
@@ -103,8 +103,7 @@ class OutageBounds:
     ) -> Bounds:
         """Return the bounds of the gap that ``node`` ended by an acknowledgement at ``at``.
 
-        If ``node`` is unknown (empty), ``attempt_before``, the last earlier attempt at any node, counts as failed at
-        it.
+        If ``node`` is unknown (empty), ``attempt_before``, the last earlier attempt anywhere, counts as failed there.
         """
         latest = min(beginning.latest, at)
         denied = self.evidence.last_unwritable_at(node, latest, at) if node else attempt_before

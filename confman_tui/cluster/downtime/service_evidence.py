@@ -51,7 +51,6 @@ class ServiceEvidence:
                     starts.append(at)
 
     def failures_between(self, since: float, until: float) -> int:
-        """Count the writes sent in [since, until) that were not acknowledged."""
         return sum(since <= at < until for at in self._failures)
 
     def last_unwritable_at(self, node: str, since: float, until: float) -> float | None:
@@ -73,7 +72,6 @@ class ServiceEvidence:
         return min(found, default=None)
 
     def trouble_since(self, since: float) -> bool:
-        """Return whether a write has failed or the leader was lost since this time."""
         failed = any(starts[-1] >= since for starts in self._failed.values())
         return failed or self.last_leading(since - _POLLS_APART_S, float("inf")) is not None
 

@@ -17,14 +17,13 @@ _MAX_GAPS = 255
 
 
 class UsualGap:
-    """The median of the gaps between acknowledgements in the last 10 s (at least the last 9, at most the last 255), so
-    that one long outage does not make the next one look usual."""
+    """The median gap between acknowledgements in the last 10 s (9 to 255 gaps), which one outage can't skew."""
 
     def __init__(self) -> None:
         self._gaps: deque[tuple[float, float]] = deque(maxlen=_MAX_GAPS)
         """(end, length) of each gap."""
         self._median: float | None = None
-        """None: must be computed again."""
+        """Cached; None after a change."""
 
     def add(self, end: float, seconds: float) -> None:
         self._gaps.append((end, seconds))
@@ -43,7 +42,6 @@ class UsualGap:
 
     @property
     def threshold_s(self) -> float:
-        """The length above which a gap is downtime."""
         if self._median is None:
             self._median = median(seconds for _, seconds in self._gaps) if self._gaps else 0.0
         return max(MIN_WINDOW_S, USUAL_GAP_FACTOR * self._median)

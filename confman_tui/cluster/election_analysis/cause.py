@@ -47,11 +47,11 @@ class ResponseLog:
     """Stores the polls and sampled writes of the last `RESPONSE_HISTORY_S`."""
 
     def __init__(self, timeout_s: float = LOOK_BACK_S) -> None:
-        """``timeout_s``: the system's longest election timeout."""
+        """Create the log; ``timeout_s`` is the system's longest election timeout."""
         self.look_back_s = max(LOOK_BACK_S, timeout_s)
         self._polls: deque[Poll] = deque(maxlen=_MAX_POLLS)
         self._last: dict[str, Poll] = {}
-        """By node, the last answered poll that was dropped from the log."""
+        """By node, the last successful poll that was dropped from the log."""
         self._writes: deque[tuple[str, float, float]] = deque(maxlen=_MAX_WRITES)
 
     def add_poll(self, poll: Poll) -> None:
@@ -85,7 +85,7 @@ class ElectionEvidence:
     responses: RecentResponses
     """From `LOOK_BACK_S` before ``campaigned_at`` until shortly after."""
     suspect: str = ""
-    """What this program did shortly before that may have caused it, in words."""
+    """Describes a recent action of this program that may have caused the election; empty if none."""
     look_back_s: float = LOOK_BACK_S
     stepped_down: bool = False
     """Whether the old leader gave up in its own term, as it does without a quorum."""
@@ -95,8 +95,6 @@ class ElectionEvidence:
 
 @dataclass(frozen=True, slots=True)
 class CauseDiagnosis:
-    """A cause, and the evidence for it in words."""
-
     cause: ElectionCause
     evidence: str
 
@@ -106,7 +104,7 @@ class _Silence:
     """The time between two responses of a node."""
 
     since: float
-    """When the last answered poll was sent."""
+    """When the last successful poll was sent."""
     until: float
     """When the next response came, or the last known moment if there is none."""
     failed_polls: tuple[Poll, ...]
@@ -158,7 +156,7 @@ def diagnose_cause(known: ElectionEvidence) -> CauseDiagnosis:
 
 
 def _cause_of_live_leader(known: ElectionEvidence, answers: str, away: int, responding: int) -> CauseDiagnosis:
-    """Determine why a leader that kept responding was replaced; ``answers`` describes its responses."""
+    """Determine why a leader that kept responding was replaced; ``replies`` describes its responses."""
     if known.suspect:
         return _unknown(f"{answers}, but {known.suspect}")
     if known.joined is None and any(
@@ -198,7 +196,7 @@ def _silences(answers: Iterable[tuple[float, float]], failed: Sequence[Poll], en
     """Yield the periods between one node's responses, given as (sent, received), up to ``ends``."""
     kept: list[tuple[float, float]] = [(ends, ends)]
     for sent, came in sorted(answers, reverse=True):
-        # an answer that came after a later poll's answer adds nothing
+        # a response that came after a later poll's response adds nothing
         if came < kept[-1][1]:
             kept.append((sent, came))
     starts = [poll.sent for poll in failed]
@@ -250,7 +248,7 @@ def _had_quorum_during(known: ElectionEvidence, silences: Sequence[_Silence]) ->
 
 
 def _format_silence(known: ElectionEvidence, silence: _Silence) -> str:
-    """Return text such as ``did not answer for 2.1 s``, counting at most until another node campaigned."""
+    """Describe how long the node was silent, counting at most until another node campaigned."""
     if silence.until <= known.campaigned_at:
         return f"did not answer for {silence.seconds:.1f} s"
     return f"had not answered for {known.campaigned_at - silence.since:.1f} s when another node campaigned"

@@ -132,7 +132,7 @@ class ElectionMeter:
         return self._recover(opened, now)
 
     def unfinished(self) -> Election | None:
-        """Return the election in progress as far as it is known, for a run that ends during it."""
+        """Return the election in progress as far as it is known, for a run that ends during the election."""
         opened = self._open
         return self._measure(opened) if opened is not None and opened.ended is None else None
 
@@ -208,7 +208,7 @@ class ElectionMeter:
         if on != opened.new_leader or since < opened.lost.at:
             return
         if opened.agree is None:
-            # Followers may have named it in answers before the one with its claim, but agreement counts from the claim
+            # Followers may have named it in responses before its own claim, but agreement counts from the claim
             # on.
             claimed = opened.claim or opened.serving
             opened.agree = ElectionStep(max(since, claimed.at), opened.serving.uncertainty)

@@ -55,7 +55,6 @@ class OpenElection:
     last_lost_at: float = 0.0
     """When the old leader was last lost: it may lead again for a moment without serving a write."""
     leading_since: float = 0.0
-    """When the old leader was first seen to lead."""
     joined: float | None = None
     """When the old leader first named a leader in a higher term. A cut-off node may raise its term alone."""
     stepped_down: bool = False
@@ -88,7 +87,6 @@ class OpenElection:
         self.left = self.left or self.serving is None or at - self.serving.at < LEFT_WITHIN_S
 
     def has_new_write(self, writes: WriteStream) -> bool:
-        """Return whether a write was acknowledged and processed since the new leader began to serve."""
         until = writes.last_processed_ack
         return self.serving is not None and until is not None and until > self.serving.at
 
@@ -137,10 +135,7 @@ class OpenElection:
     def with_cause(
         self, election: Election, voters: Collection[str], log: ResponseLog, suspect: str, *, transfers: bool
     ) -> Election:
-        """Return the election with its cause, if a leader was elected or an injected fault is known.
-
-        For ``suspect``, see `ElectionEvidence`; ``transfers``: whether the system's leaders can hand over.
-        """
+        """Return the election with its cause, if known. ``transfers``: whether the system's leaders can hand over."""
         if election.stalled:
             return election
         fault, known = self.fault, self._evidence(voters, log, suspect)

@@ -69,5 +69,4 @@ def _wrote_throughout(known: ElectionEvidence, since: float) -> bool:
 
 
 def _long_before(poll: Poll, known: ElectionEvidence) -> bool:
-    """Return whether the poll was sent too early to have seen a transfer in progress."""
     return known.leading_since + _LEADERLESS_S < poll.sent < known.campaigned_at - _LEADERLESS_S

@@ -45,7 +45,7 @@ class Agreement:
                 elif all(member.serves(now, since) for member in (one, other)):
                     suspects.update(pair)
             elif one.vitals.applied_index == other.vitals.applied_index:
-                # A status reads the two numbers one after the other, so they count only once they stand still.
+                # A status reads the two numbers one after the other, so they count only once both are stable.
                 still_s = min(member.vitals_at - member.applied_since for member in (one, other))
                 if one.vitals.revision == other.vitals.revision:
                     if still_s > 0:

@@ -27,13 +27,11 @@ class BalancedMembers:
         self._first_at: float | None = None
 
     def add_response(self, response: Poll) -> None:
-        """Record a `Poll.response`."""
         self.endpoints.add(response.node)
         self._first_at = self._first_at or response.sent
         self._reports.setdefault(response.own_name or "", EndpointReports()).take_poll(response)
 
     def recent(self, membership: Membership, now: float) -> dict[Member, EndpointReports]:
-        """Return the reports of the members that have responded lately."""
         self._reports = {key: one for key, one in self._reports.items() if one.poll and now - one.poll.sent < RECENT_S}
         return {one: self._reports[one.raft_id] for one in membership.members if one.raft_id in self._reports}
 
@@ -43,7 +41,6 @@ class BalancedMembers:
         return early and any(member.evidence.responds is None for member in members)
 
     def findings(self, membership: Membership) -> Iterator[HealthFinding]:
-        """Yield a finding for each endpoint that is a balancer."""
         for url in sorted(self.endpoints.union(membership.balancers)):
             text = f"{full_name(url)} is a load balancer or proxy: different members respond through it"
             advice = (

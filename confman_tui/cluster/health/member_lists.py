@@ -11,7 +11,7 @@ from confman_tui.core.quorum import quorum_of
 
 
 class ListComparison:
-    """A different list alone shows nothing: a member that lags or is cut off has one too."""
+    """Compares the nodes' member lists. A mere difference proves nothing: a lagging or cut-off member has one too."""
 
     def __init__(self) -> None:
         self.pending = False

@@ -11,8 +11,6 @@ HEALTH_SIGNALS: Final = ("responds", "serves", "progresses", "connected", "agree
 
 
 class Health(StrEnum):
-    """The cluster's overall state."""
-
     HEALTHY = "healthy"
     DEGRADED = "degraded"
     """It accepts writes, but a member or a link does not work, or a limit is exceeded."""
@@ -26,7 +24,6 @@ class Role(StrEnum):
     LEADER = "leader"
     FOLLOWER = "follower"
     LEARNER = "learner"
-    """A member without a vote."""
     NOT_READY = "not_ready"
     """It responds, but neither leads nor follows a working leader."""
     DOWN = "down"
@@ -51,8 +48,6 @@ class Severity(StrEnum):
 
 
 class Problem(StrEnum):
-    """The kind of a `HealthFinding`."""
-
     ALARM = "alarm"
     NO_QUORUM = "no_quorum"
     NO_LEADER = "no_leader"
@@ -101,7 +96,6 @@ class MemberEvidence:
     """What was observed of one member. None: unknown, which is neither up nor down."""
 
     responds: bool | None = None
-    """Whether it responds over any of its protocols."""
     serves: bool | None = None
     """Whether a linearizable request through it succeeded."""
     progresses: bool | None = None
@@ -109,9 +103,8 @@ class MemberEvidence:
     connected: bool | None = None
     """Whether it has a link to each other voter that is not down."""
     agrees: bool | None = None
-    """With the others, on the members, the leader and the data."""
+    """Whether it agrees with the others on the members, the leader and the data."""
     cut_from: tuple[str, ...] = ()
-    """The names of the voters to which its link is down."""
     unconfirmed_links: tuple[str, ...] = ()
     """The names of the voters whose link to it is not reported yet."""
     conflict: tuple[Problem, str] | None = None
@@ -143,7 +136,6 @@ class MemberHealth:
     latest_fsync_p99_ms: float | None = None
     """Between the last two scrapes."""
     latency_ms: float | None = None
-    """The latency of the last health check."""
     alarms: tuple[str, ...] | None = None
     error: str = ""
     """Why it is down or not ready."""
@@ -151,7 +143,7 @@ class MemberHealth:
 
     @property
     def works(self) -> bool | None:
-        """Whether a quorum can rely on it, links aside; None while a sign that it offers is unknown."""
+        """Whether a quorum can rely on the member, links aside; None while a signal that it offers is unknown."""
         evidence = self.evidence
         signs = {sign: getattr(evidence, sign) for sign in HEALTH_SIGNALS if sign != "connected"}
         if self.role in (Role.DOWN, Role.NOT_READY, Role.REMOVED) or False in signs.values():
@@ -161,7 +153,7 @@ class MemberHealth:
 
     @property
     def shortfall(self) -> str:
-        """Why it is not known to work, to follow "is"; empty if it works."""
+        """Why the member is not known to work, as text that follows "is"; empty if it works."""
         evidence = self.evidence
         words = {"serves": "serving", "progresses": "applying the log", "agrees": "in agreement with the others"}
         if self.role in (Role.DOWN, Role.NOT_READY, Role.REMOVED) and not evidence.conflict:
@@ -194,7 +186,7 @@ class ClusterHealth:
     data_not_compared: str = ""
     """Why `status` did not compare the members' data."""
     data_comparison: str = ""
-    """The state of the latest comparison of data hashes that was asked for on the screen."""
+    """The state of the latest comparison of data hashes that was requested in the TUI."""
 
     @property
     def state(self) -> Health:
@@ -225,7 +217,6 @@ class ClusterHealth:
 
     @property
     def size_assumed(self) -> bool:
-        """Whether there is no member list, so that the endpoints are assumed to be the members."""
         return any(member.id == member.endpoint for member in self.members)
 
     def member(self, endpoint: str) -> MemberHealth | None:

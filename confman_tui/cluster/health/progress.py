@@ -13,8 +13,6 @@ _MAX_READINGS: Final = 256
 
 
 class CommitCounter:
-    """The recent values of one member's commit index."""
-
     def __init__(self) -> None:
         self._readings: deque[tuple[float, int]] = deque(maxlen=_MAX_READINGS)
 

@@ -37,7 +37,6 @@ class HealthRecord:
         self._seen: dict[tuple[Problem, Severity, str], SeenFinding] = {}
 
     def add(self, health: ClusterHealth) -> None:
-        """Count the time since the previous assessment, and note new findings."""
         elapsed = max(0.0, health.at - self.latest.at) if self.latest is not None else 0.0
         current = {finding.key: SeenFinding(finding, health.at) for finding in health.findings}
         self._seen = {
@@ -54,7 +53,6 @@ class HealthRecord:
 
     @property
     def seen(self) -> list[SeenFinding]:
-        """The findings, in order of first appearance."""
         return sorted(self._seen.values(), key=lambda seen: seen.first_at)
 
     def copy(self) -> HealthRecord:

@@ -1,4 +1,4 @@
-"""What one endpoint has reported lately, and the evidence in that. Pure: times are arguments."""
+"""Stores each endpoint's latest polls and scrapes, and derives health signals from them. Pure."""
 
 from __future__ import annotations
 
@@ -24,7 +24,6 @@ class EndpointReports:
     """The latest data from one endpoint."""
 
     name: str = ""
-    """The name of the member last seen at this endpoint."""
     poll: Poll | None = None
     named_since: float = inf
     """Since when it has named its present leader."""
@@ -33,7 +32,7 @@ class EndpointReports:
     """When the first poll of the latest series of failed ones ended."""
     check: MemberCheck = field(default_factory=MemberCheck)
     served_at: float = -inf
-    """When the latest linearizable request was sent that succeeded through it, a check or one of the load."""
+    """When the latest successful linearizable request (a check, or one of the load) was sent to the endpoint."""
     failed_checks: tuple[float, ...] = ()
     """When the last two failed checks were sent."""
     vitals: Vitals = field(default_factory=Vitals)
@@ -48,7 +47,6 @@ class EndpointReports:
     missing_since: dict[str, float] = field(default_factory=dict)
     """By member ID, when it first reported that a connection was lost."""
     peers_since: float = inf
-    """When it first reported its connections."""
     live_peers: tuple[str, ...] = ()
     live_peers_at: float = -inf
     listed: ListedVoters = field(default_factory=ListedVoters)
@@ -104,7 +102,6 @@ class EndpointReports:
         return self.check.at > 0 and self.check.serves is None and self.served_at == -inf and not self.failed_checks
 
     def has_applied(self, index: int | None) -> bool:
-        """Whether it is known to have applied the log up to this index."""
         return index is not None and (self.vitals.applied_index or 0) >= index
 
     def responds_without_status(self) -> bool | None:

@@ -17,7 +17,6 @@ EXPIRY_WARNING_S = 14 * 24 * 3600
 def check_alarms(
     alarms: Sequence[Alarm], members: Sequence[MemberHealth], limits: HealthLimits
 ) -> Iterator[HealthFinding]:
-    """Yield one finding per kind of alarm, however many members raised it."""
     for name, blocks_writes in sorted({(alarm.name, alarm.blocks_writes) for alarm in alarms}):
         raised_by = ", ".join(member.name for member in members if name in (member.alarms or ()))
         text = f"{name} alarm" + (f" on {raised_by}" if raised_by else "") + " blocks all writes" * blocks_writes
@@ -49,7 +48,6 @@ def _exceeded(value: float | None, limit: Limit) -> Severity | None:
 
 
 def check_certificates(expiries: Sequence[Expiry], now: float) -> Iterator[HealthFinding]:
-    """Warn of each certificate that has expired, or will within 14 days."""
     for one in expiries:
         if one.at - now < EXPIRY_WARNING_S:
             yield HealthFinding(

@@ -67,7 +67,6 @@ class HealthTracker:
         """Returns the pairs of endpoints whose link our own fault has cut, whatever the members report."""
         self.agreement = Agreement()
         self.data_comparison = ""
-        """See `ClusterHealth`."""
         self.expiries: Sequence[Expiry] = ()
         self._limits = limits
         self._checks, self._links = checks, links
@@ -77,7 +76,6 @@ class HealthTracker:
         self._lock = RLock()
 
     def take_poll(self, poll: Poll) -> bool:
-        """Record a poll, and return whether the endpoint's alarms or check result changed."""
         with self._lock:
             reports = self._reports[poll.node]
             alarms, served = set(reports.vitals.alarms or ()), reports.check.serves

@@ -50,7 +50,6 @@ class MetricsHistory:
         return bool(self._spans)
 
     def latest(self, node: str) -> NodeScrape | None:
-        """Return the node's latest scrape, successful or not; None before the first."""
         return self._latest.get(node)
 
     def add(self, scrape: NodeScrape) -> None:
@@ -59,12 +58,10 @@ class MetricsHistory:
             self._spans[scrape.node].append(scrape.activity)
 
     def known_until(self, node: str) -> float | None:
-        """Return the end of the node's latest span, if any."""
         spans = self._spans.get(node)
         return spans[-1].until if spans else None
 
     def spans(self, node: str, since: float, until: float) -> list[NodeActivity]:
-        """Return the node's spans that overlap the period, the latest first."""
         return [span for span in self._spans_ending_after(node, since) if span.since < until]
 
     def activity(self, node: str, since: float, until: float) -> NodeActivity | None:

@@ -39,10 +39,8 @@ def send(sink: int, message: object) -> None:
 
 
 def receive(source: int, kind: type[_T], within_s: float | None = None) -> _T:
-    """Return the next message from a descriptor, without reading beyond it.
-
-    Raises EOFError at the pipe's end, TimeoutError, ValueError for a message of another type, or OSError.
-    """
+    """Return the next message without reading beyond it. Raises EOFError, TimeoutError, ValueError (wrong type),
+    OSError."""
     deadline = time.monotonic() + within_s if within_s is not None else None
     poll = select.poll()
     poll.register(source, select.POLLIN)
@@ -65,10 +63,9 @@ def incoming(source: int, kind: Any) -> Iterator[Any]:
 
 
 class MessageDecoder:
-    """Splits the bytes from a pipe into messages."""
+    """Splits the bytes from a pipe into messages of the type or union ``kind``."""
 
     def __init__(self, kind: Any) -> None:
-        """``kind``: the type, or the union of types, of the messages."""
         self._decode = msgspec.json.Decoder(kind).decode
         self._rest = b""
 

@@ -31,7 +31,7 @@ from confman_tui.core.local_limits import LocalLimit
 from confman_tui.core.secret_variables import SECRET_VARIABLES
 
 EXCLUDED_ENV_PREFIXES = ("CONFMAN", "LOCUST_")
-"""Ours include the API key, and Locust's would change a worker's behaviour."""
+"""The first prefix covers the API key; Locust's variables would change a worker's behaviour."""
 KILL_TIMEOUT_S = 5.0
 """Only a hanging system takes longer to end a killed process."""
 _EXIT_CODE_WAIT_S = 0.2
@@ -51,7 +51,6 @@ class ChildProcess(subprocess.Popen[bytes]):
         pipes.send(self.stdin.fileno(), message)
 
     def exit_text(self) -> str:
-        """Describe how the process ended: by which signal, or with which exit code."""
         with contextlib.suppress(subprocess.TimeoutExpired):
             self.wait(_EXIT_CODE_WAIT_S)
         code = self.returncode

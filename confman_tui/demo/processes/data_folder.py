@@ -33,10 +33,8 @@ class _Layout(msgspec.Struct):
 
 
 class DataFolder:
-    """A demo cluster's data folder, locked and prepared for a number of nodes.
-
-    ``cluster.json`` holds the number of nodes; ``node-1``, ``node-2`` … hold each node's journal, snapshot and log.
-    """
+    """A demo cluster's locked data folder: ``cluster.json`` (the node count) and ``node-1``, ``node-2`` … (their
+    files)."""
 
     def __init__(self, path: Path, nodes: int, *, temporary: bool, lock: int) -> None:
         self.path = path
@@ -200,10 +198,7 @@ def remove_abandoned_folders() -> None:
 
 
 def remove_unused(path: Path) -> None:
-    """Remove a temporary folder of this user. Raises OSError (BlockingIOError if the folder is in use).
-
-    Only the lock is conclusive, because the owner may be in another pid namespace.
-    """
+    """Remove this user's temporary folder if unlocked, else raise OSError. A pid check fails across pid namespaces."""
     if path.is_symlink() or path.stat().st_uid != os.getuid():
         return
     with contextlib.ExitStack() as held:

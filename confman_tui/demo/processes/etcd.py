@@ -122,13 +122,12 @@ class EtcdCluster(ProcessCluster):
     # -- faults of Raft links (NodeControl)
 
     def isolate(self, node: str) -> None:
-        """Hold back all bytes between the node and its peers; the node still serves clients."""
+        """Buffer all bytes between the node and its peers until `heal`; the node still serves clients."""
         with self._lock:
             self._links_for_fault(node).cut(self._find(node).name, (other.name for other in self._nodes.values()))
             self._find(node).isolated = True
 
     def partition(self, node: str, peer: str) -> None:
-        """Hold back all bytes between the two nodes."""
         with self._lock:
             self._links_for_fault(node).cut(self._find(node).name, [self._find(peer).name])
             self._find(node).impaired = True
@@ -140,7 +139,7 @@ class EtcdCluster(ProcessCluster):
             self._find(node).impaired = True
 
     def heal(self, node: str) -> None:
-        """End the node's link faults, and deliver the bytes that were held back."""
+        """End the node's link faults, and deliver the buffered bytes."""
         with self._lock:
             found = self._find(node)
             assert self._links is not None
@@ -148,7 +147,6 @@ class EtcdCluster(ProcessCluster):
             found.isolated = found.impaired = False
 
     def mute(self, node: str, share: float = 1.0) -> None:
-        """Raise FaultRefusedError: the relay can't drop single messages."""
         raise FaultRefusedError("mute, deafen and lose drop single messages, which a relay of byte streams can't do")
 
     deafen = lose = mute

@@ -41,7 +41,6 @@ class EtcdLinks:
         self._update_relay()
 
     def connect(self, member: str) -> None:
-        """Create the symbolic links to the peers' sockets in a member's folder. Raises OSError."""
         for peer in self._members:
             link = self._folder / member / f"{peer}:0"
             link.unlink(missing_ok=True)
@@ -64,7 +63,6 @@ class EtcdLinks:
             self._update_relay()
 
     def close(self) -> None:
-        """End the relay, and remove all sockets."""
         if self.relay is not None:
             self.relay.end(0.0)
         shutil.rmtree(self._folder / _RELAY_FOLDER, ignore_errors=True)

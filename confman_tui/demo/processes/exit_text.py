@@ -37,7 +37,6 @@ def exit_reason(folder: Path, code: int) -> str:
 
 
 def _log_message(line: str) -> str:
-    """Return a log line without its time, level and logger. etcd's lines are JSON."""
     with contextlib.suppress(ValueError, KeyError, TypeError):
         logged = json.loads(line)
         return ": ".join(str(logged[name]) for name in ("msg", "error") if name in logged)

@@ -55,7 +55,6 @@ class NodeProcess:
 
     @property
     def pid(self) -> int | None:
-        """None if the process is not running."""
         return self.process.pid if self.process is not None and self.process.poll() is None else None
 
 
@@ -152,14 +151,10 @@ class ProcessCluster:
         node.paused = node.isolated = node.impaired = node.killed = node.end_reported = False
 
     def wait_ready(self, deadline_s: float = 6.0) -> bool:
-        """Wait until there is a leader and all nodes are ready; False if that takes longer.
+        """Wait until there is a leader and all nodes are ready; return False on timeout.
 
-        Nodes that refused to start on damaged data are not waited for while a majority is left; `take_ended` reports
-        them.
-
-        Raises:
-            ClusterError: a node has ended; says why, as far as its log does.
-            UsageError: another program took a node's port just before the node did.
+        Nodes with damaged data are not waited for while a majority is left; `take_ended` reports them. Raises
+        ClusterError if a node has exited, and UsageError if another program took a node's port.
         """
         end = time.monotonic() + deadline_s
         while True:
@@ -266,7 +261,6 @@ class ProcessCluster:
             process.end(0.0)
 
     def terminate(self, node: str) -> FaultCommand:
-        """Send SIGTERM."""
         with self._lock:
             process = self._running_process(node)
             self._find(node).killed = True
@@ -274,13 +268,11 @@ class ProcessCluster:
             return shutdown_of(process.pid, lambda: process.poll() is None)
 
     def pause(self, node: str) -> None:
-        """Send SIGSTOP."""
         with self._lock:
             self._running_process(node).send_signal(signal.SIGSTOP)
             self._find(node).paused = True
 
     def resume(self, node: str) -> None:
-        """Send SIGCONT, which does nothing to a node that is not paused."""
         with self._lock:
             self._running_process(node).send_signal(signal.SIGCONT)
             self._find(node).paused = False
@@ -302,7 +294,6 @@ class ProcessCluster:
                 raise FaultRefusedError(str(error)) from None
 
     def describe(self, node: str, kind: str = "", peer: str = "") -> str:
-        """Describe the target of a fault by its process id and command line."""
         with self._lock:
             found = self._find(node)
             if found.process is None or found.pid is None:

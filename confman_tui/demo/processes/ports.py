@@ -17,10 +17,7 @@ PORT_STEP = 100
 
 
 def choose(nodes: int, ports: Sequence[int] | Literal["auto"] | None) -> tuple[int, ...]:
-    """Return a port for each node. Raises UsageError.
-
-    "auto" picks free ports. None picks 6100, 6200 and so on, or free ports if one of those is taken.
-    """
+    """Return a port per node: free ones for "auto"; 6100, 6200 … for None (free ones if taken). Raises UsageError."""
     if ports is None:
         usual = tuple(FIRST_PORT + PORT_STEP * number for number in range(nodes))
         try:
@@ -43,10 +40,7 @@ def choose(nodes: int, ports: Sequence[int] | Literal["auto"] | None) -> tuple[i
 
 
 def _free_ports(count: int) -> tuple[int, ...]:
-    """Return free ports below the kernel's ephemeral range.
-
-    Within that range, a client could take a killed node's port, or even connect to itself.
-    """
+    """Return free ports below the kernel's ephemeral range, where a client could take a killed node's port."""
     low = 32768
     with contextlib.suppress(OSError, ValueError):
         low = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
@@ -63,7 +57,6 @@ def _free_ports(count: int) -> tuple[int, ...]:
 
 
 def check_free(port: int) -> None:
-    """Raise UsageError if the port can't be listened on."""
     with socket.socket() as probe:
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:

@@ -1,7 +1,7 @@
-"""The process that carries the Raft traffic between the demo's etcd members, and delays or holds it.
+"""The process that carries the Raft traffic between the demo's etcd members, and delays or blocks it.
 
-Each ordered pair of members has a socket of its own, so the relay knows both ends of a connection without reading it. A
-link is cut by holding its bytes, as TCP does while packets are dropped. Its argument is the folder for the sockets.
+Each ordered pair of members has its own socket, so the relay knows both ends of a connection without reading it. A cut
+link buffers its bytes, as TCP does while packets are dropped. The process's argument is the folder for the sockets.
 """
 
 from __future__ import annotations
@@ -176,7 +176,6 @@ async def _serve(network: Network) -> None:
 
 
 def main() -> None:
-    """Serve until standard input ends."""
     (folder,) = end_with_program()
     os.chdir(folder)  # a socket's path may have only about a hundred characters
     event_loop.run(_serve(receive(STDIN, Network)))

@@ -21,7 +21,7 @@ Send = Callable[[Message], None]
 
 
 class Impairment:
-    """The message delay and loss on one node's links, initially none. Used on the links' event loop."""
+    """Delays and drops the messages on one node's links. Used only on the links' event loop."""
 
     def __init__(self, one_way_s: float = 0.0) -> None:
         """``one_way_s`` is the base delay of all messages, which `heal` does not remove."""
@@ -35,7 +35,6 @@ class Impairment:
         self._timer: asyncio.TimerHandle | None = None
 
     def add(self, command: Impair) -> None:
-        """Apply the impairments that the command sets; the others stay."""
         self._mute = self._mute or command.mute
         self._deaf = self._deaf or command.deaf
         self._delay_s = command.delay_s or self._delay_s
@@ -59,7 +58,6 @@ class Impairment:
         return len(self._delayed) >= MAX_DELAYED_MESSAGES
 
     def send(self, send: Send, message: Message) -> None:
-        """Send a message after the delay, or drop it."""
         if self._mute:
             return
         if not (self._one_way_s or self._delay_s or self._delayed):
@@ -87,11 +85,8 @@ class Impairment:
             send(message)
 
     def loses_incoming(self, message: Message) -> bool:
-        """Decide whether to drop a message from another node.
-
-        Random loss spares snapshot parts: PySyncObj joins them without checking for gaps, so a loss would corrupt the
-        data, which no network does to a stream.
-        """
+        """Decide whether to drop a peer's message. Random loss spares snapshot parts, as PySyncObj joins them without
+        checking for gaps."""
         if self._deaf:
             return True
         return self._loss > 0 and "serialized" not in message and random.random() < self._loss

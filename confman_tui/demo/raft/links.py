@@ -81,12 +81,10 @@ class _FramedConnection(asyncio.Protocol):
 
 
 class Links(Transport):  # type: ignore[misc]  # the library has no types
-    """Connects this node to the others.
+    """Connects this node to its peers. Their messages go to `on_message`, which passes them to PySyncObj with
+    `deliver`.
 
-    Its working directory must be the node's own folder: paths are relative to it, because a socket's path may have only
-    about a hundred characters.
-
-    Each message from another node goes to `on_message`, which passes it on to PySyncObj with `deliver`.
+    The working directory must be the node's folder: socket paths are relative, being limited to about 100 characters.
     """
 
     def __init__(self, name: str, peers: tuple[str, ...], silent_after_s: float, rtt_s: float = 0.0) -> None:
@@ -96,7 +94,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self.on_message: Callable[[Node, Message], None] = lambda _node, _message: None
         self.before_sending: Callable[[Node, Message], Message] = lambda _node, message: message
         self.on_link_lost: Callable[[Node], None] = lambda _node: None
-        """Messages in transit may have been lost with the link."""
+        """Called when an outgoing link closes; messages in transit may have been lost."""
         self._silent_after = silent_after_s
         self._outgoing: dict[str, _FramedConnection] = {}
         """Links that the peer has accepted."""
@@ -113,7 +111,6 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
     # -- lifecycle
 
     async def open(self) -> None:
-        """Listen, and keep connecting to the peers until `destroy`."""
         self._loop = asyncio.get_running_loop()
         Path(SOCKET_NAME).unlink(missing_ok=True)  # noqa: ASYNC240  # once, before anything is served
         self._server = await self._loop.create_unix_server(self._accept, SOCKET_NAME)

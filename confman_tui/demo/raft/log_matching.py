@@ -36,22 +36,19 @@ class Log(Protocol):
 
 
 class MatchResult(NamedTuple):
-    """What to do with a message."""
+    """The message to deliver to PySyncObj, and the reply to send to the leader; None means no message."""
 
     deliver: Message | None
     reply: Message | None = None
 
 
 def without_known_entries(log: Log, message: Message) -> MatchResult:
-    """Process an `append_entries`, and leave out entries that the log already has.
-
-    The caller has checked that the message's term is not an old one.
-    """
+    """Strip the entries that the log already has from an `append_entries`, whose term must not be stale."""
     entries: list[tuple[bytes, int, int]] = list(message.get("entries", ()))
     previous: int = message["prevLogIdx"]
     first, last = log[0][1], log[-1][1]
     if not first <= previous <= last or log[previous - first][2] != message["prevLogTerm"]:
-        return MatchResult(message)  # PySyncObj then asks the leader for earlier entries, and cuts nothing
+        return MatchResult(message)  # PySyncObj then requests earlier entries, and truncates nothing
     known = 0
     while known < len(entries) and entries[known][1] <= last and log[entries[known][1] - first][2] == entries[known][2]:
         known += 1

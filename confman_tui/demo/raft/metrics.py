@@ -1,5 +1,4 @@
-"""A demo node's metrics, served at ``/metrics`` under Confman's names: transitions, rounds of heartbeats and pre-votes,
-commits, fsyncs with ``--demo-fsync``, and bytes removed from the journal."""
+"""A demo node's Raft metrics, served at ``/metrics`` under Confman's names."""
 
 from __future__ import annotations
 

@@ -201,10 +201,7 @@ class RaftNode:
     # -- writes
 
     async def write(self, command: str, *args: Any) -> WriteResult:
-        """Replicate a command of the store, and wait at most `RPC_TIMEOUT_S` until it is committed.
-
-        To be called only while `status.serving`.
-        """
+        """Replicate a store command, and wait at most `RPC_TIMEOUT_S` for its commit. Requires `status.serving`."""
 
         def replicate(done: CommitCallback) -> None:
             self._store.apply(command, *args, callback=done)

@@ -21,7 +21,6 @@ class PendingWrites:
         self._futures: set[asyncio.Future[WriteResult]] = set()
 
     async def result_of(self, replicate: Callable[[CommitCallback], None]) -> WriteResult:
-        """Call ``replicate`` with a callback, and wait at most `RPC_TIMEOUT_S` for the write's result."""
         loop = asyncio.get_running_loop()
         future: asyncio.Future[WriteResult] = loop.create_future()
         self._futures.add(future)

@@ -72,7 +72,6 @@ class PreVote:
         self._postponed_deadline = self._internals.election_deadline = now + self._longest
 
     def next_tick(self) -> float:
-        """Return the time by which the next tick is needed."""
         return self._next_round_at if self.in_progress else self._internals.election_deadline
 
     def _request_pre_votes(self, now: float) -> None:

@@ -38,11 +38,7 @@ clock = monotonic
 
 
 def install_storage(journal: NodeJournal, snapshots: Snapshots) -> None:
-    """Make the next `SyncObj` of this process use this journal and these snapshots instead of its own, and
-    `log_entries` instead of pickles.
-
-    Unnecessary once `SyncObj` takes them as arguments.
-    """
+    """Make this process's next `SyncObj` use this journal, these snapshots, and `log_entries` instead of pickle."""
     for name in ("createJournal", "Serializer", "pickle", "_COMMAND_TYPE"):
         if not hasattr(pysyncobj.syncobj, name):
             raise RuntimeError(_missing_name_text(name))
@@ -129,14 +125,11 @@ class SyncObjInternals:
         return at
 
     def send_entries(self) -> None:
-        """Send each follower its missing entries and the commit index now."""
         self._core._SyncObj__sendAppendEntries()
 
     def tick(self, *, may_start_election: bool) -> None:
-        """Run one PySyncObj tick.
-
-        The flag is needed because the election deadline can pass between the caller's check and PySyncObj's.
-        """
+        """Run one PySyncObj tick. The flag is needed as the election deadline can pass after the caller has checked
+        it."""
         deadline = self.election_deadline
         if not may_start_election:
             self.election_deadline = float("inf")

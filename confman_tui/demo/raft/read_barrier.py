@@ -103,7 +103,6 @@ class ReadBarrier:
             self._raft.wake()
 
     def after_tick(self) -> None:
-        """Release the reads that need not wait any longer."""
         if self._awaiting_lease or self._follower_requests:
             self._serve_leader_reads()
         if self._awaiting_apply:

@@ -41,7 +41,6 @@ class Replicator:
                 self._send_entries()
 
     def send_commit_index(self) -> int:
-        """Make sure that the commit index is sent to the followers before any later message, and return it."""
         if self._sent_commit < self._core.raftCommitIndex:
             self._send_entries()
         return self._sent_commit

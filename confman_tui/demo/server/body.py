@@ -16,15 +16,11 @@ Errors = dict[str, list[str]]
 
 
 class Field(NamedTuple):
-    """A text field of a request's body."""
-
     name: str
     required: bool = False
 
 
 class BodySchema(NamedTuple):
-    """The fields that a request's body may have."""
-
     type_name: str
     """The name of Confman's class, which appears in its error texts."""
     fields: tuple[Field, ...]
@@ -84,8 +80,7 @@ def _position_text(body: bytes, offset: int) -> str:
 
 
 def _conversion_error_text(body: bytes, type_name: str, path: str, value: Any) -> str:
-    """Return ASP.NET's error for a value of the wrong type. The reported position is after a whole number or literal,
-    or after the opening bracket of a list or object."""
+    """Return ASP.NET's error for a value of the wrong type, positioned after a scalar or after an opening bracket."""
     offset = len(body) - len(body.lstrip())
     if path != "$":
         name = path.removeprefix("$.").encode()

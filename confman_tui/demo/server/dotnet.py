@@ -50,10 +50,8 @@ def decoded_path(raw_path: str) -> str:
 
 
 def redirect_location(base: str, path: str, query: str) -> str | None:
-    """Return a redirect's address, with raw spaces and quotes; `path` is decoded, `query` is as received.
-
-    Returns None if the address can't be sent in a header, where Confman responds with 500.
-    """
+    """Return a redirect's address from a decoded `path` and a raw `query`; None if not ASCII (Confman then sends
+    500)."""
     address = base + _STAYS_ESCAPED.sub(lambda match: f"%{ord(match[0]):02X}", path)
     if query:
         address += "?" + _unescaped(query)

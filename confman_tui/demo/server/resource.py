@@ -21,8 +21,6 @@ API_KEYS: dict[str, tuple[str, bool]] = {
 
 
 class AsgiRequest:
-    """An HTTP request, as a handler sees it."""
-
     __slots__ = ("_receive", "_scope", "user")
 
     def __init__(self, scope: Scope, receive: Receive) -> None:

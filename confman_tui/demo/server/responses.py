@@ -24,10 +24,8 @@ _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 
 
 class AsgiResponse:
-    """A complete response, as an ASGI application.
-
-    A body without a Content-Length header is sent chunked, as Confman's JSON is.
-    """
+    """A complete response, as an ASGI application. Without a Content-Length header the body is chunked, like
+    Confman's."""
 
     __slots__ = ("_body", "_headers", "status")
 
@@ -86,10 +84,7 @@ def method_not_allowed(allowed: bytes, *, head: bool) -> AsgiResponse:
 
 
 def preflight(headers: Iterable[tuple[bytes, bytes]]) -> AsgiResponse | None:
-    """Return the response to a CORS preflight, or None if the OPTIONS request names no origin or no method.
-
-    Everything is allowed, on any path and without an API key. `Api` adds the allow-origin header.
-    """
+    """Return an allow-all CORS preflight response (`Api` adds allow-origin), or None without an origin or a method."""
     sent = dict(headers)
     method = sent.get(b"access-control-request-method")
     if method is None or b"origin" not in sent:
@@ -107,7 +102,6 @@ def redirect(address: str) -> AsgiResponse:
 def problem(
     status: int, title: str, detail: str | None = None, errors: dict[str, list[str]] | None = None
 ) -> AsgiResponse:
-    """Return an RFC 9457 problem response."""
     data: dict[str, Any] = {
         "type": f"https://tools.ietf.org/html/rfc9110#section-{_RFC_9110_SECTIONS[status]}",
         "title": title,

@@ -64,7 +64,7 @@ class _Server(Server):
 def run(options: NodeOptions) -> int:
     """Serve until SIGTERM, and return the exit code. The working directory must be the node's folder."""
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
-    # It would warn on each tick while a snapshot can't be written, which `Snapshots` already logs.
+    # PySyncObj would warn on each tick while a snapshot can't be written, which `Snapshots` already logs.
     logging.getLogger("pysyncobj").setLevel(logging.ERROR)
     lock = os.open("lock", os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
     if not _acquire_folder_lock(lock):

@@ -26,10 +26,7 @@ class DamagedError(Exception):
 
 
 def open_regular_file(path: Path, flags: int) -> int:
-    """Open a file; with O_CREAT, create it for this user only if it is missing.
-
-    Raises DamagedError if it is a link or not a regular file, and OSError as `os.open` does.
-    """
+    """Open a file (O_CREAT: for this user only). Raises OSError, or DamagedError for a link or a special file."""
     try:
         fd = os.open(path, flags | _SAFE_OPEN_FLAGS, 0o600)
     except OSError:

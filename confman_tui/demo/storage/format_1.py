@@ -35,10 +35,7 @@ class _Meta1(msgspec.Struct):
 
 
 def rewrite(node: Path, new_path: Callable[[Path], Path]) -> None:
-    """Write a node's files in the current format, each to the path that ``new_path`` maps it to.
-
-    Raises DamagedError or OSError.
-    """
+    """Write a node's files in the current format, each to ``new_path(file)``. Raises DamagedError or OSError."""
     if not (node / JOURNAL).exists():
         return
     entries = _read_journal(node / JOURNAL)

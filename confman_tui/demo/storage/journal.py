@@ -33,8 +33,7 @@ _COPY_CHUNK_BYTES = 1024 * 1024
 class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
     """PySyncObj's journal interface on an append-only file.
 
-    Raises DamagedError if the file is damaged (see `journal_file`), and OSError if the disk accepts no more data; the
-    node must then end, because it can't keep its promises.
+    Raises DamagedError (see `journal_file`), or OSError on a failed write, after which the node must exit.
     """
 
     def __init__(self, folder: Path, *, fsync: bool = False) -> None:
@@ -66,7 +65,6 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         self._mark.set(self.size)
 
     def _create_file(self) -> None:
-        """Create an empty journal atomically."""
         fresh = self._path.with_suffix(".new")
         fd = disk.create(fresh)
         try:
@@ -231,7 +229,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
             self._save_meta()
 
     def _save_meta(self) -> None:
-        # It must not include an entry that a loss of power would remove.
+        # The commit index must not cover an entry that a power loss would remove.
         self.sync()
         meta.save(self._meta_path, self._meta, fsync=self._fsync)
         self._meta_saved = True

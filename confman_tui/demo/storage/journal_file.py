@@ -59,7 +59,6 @@ class EndMark:
             self._fd = disk.open_regular_file(path, os.O_WRONLY)
 
     def set(self, end: int) -> None:
-        """Record that everything before byte ``end`` is complete."""
         if self._words is not None:
             self._words[len(MAGIC) // 8] = encode_mark(end)
         else:
@@ -84,8 +83,6 @@ def encode_record(entry: RaftEntry) -> bytes:
 
 
 class Contents(NamedTuple):
-    """The parsed content of a journal file."""
-
     entries: list[RaftEntry]
     ends: list[int]
     """The byte offset at which each entry's record ends."""

@@ -1,8 +1,7 @@
-"""The entries of the Raft log, which are the store's commands, as kept in the journal and sent between nodes.
+"""Encodes the entries of the Raft log, which are the store's commands, for the journal and for other nodes.
 
-They are MessagePack with fixed types. PySyncObj would pickle them, and anyone who can write a pickle into a node's
-folder can make the node run any code. This module replaces its `pickle` (`pysyncobj_hacks.use`) and refuses anything
-but these commands.
+They are MessagePack with fixed types. PySyncObj would pickle them, and a pickle planted in a node's folder can run any
+code. This module replaces its `pickle` (`pysyncobj_hacks.install_storage`) and accepts only these commands.
 """
 
 from __future__ import annotations

@@ -70,8 +70,7 @@ class Snapshots:
         self._loaded: LastEntries | None = None
         """Set when the store already holds the file's state: the result of the next `deserialize`."""
         self.rejection_reason = ""
-        """Why the leader's last snapshot was unusable; empty otherwise. While set, the store lacks compacted
-        entries."""
+        """Why the leader's last snapshot was unusable, or empty. While set, the store lacks compacted entries."""
 
     # -- writing
 
@@ -157,10 +156,8 @@ class Snapshots:
     # -- reading
 
     def load(self) -> LastEntries | None:
-        """Load the snapshot into the store before PySyncObj starts, and return its last two log entries.
-
-        Returns None without a file. Raises DamagedError or OSError, and then leaves the store unchanged.
-        """
+        """Load the file, if any, into the store before PySyncObj starts. DamagedError or OSError leave the store
+        unchanged."""
         if not self._file.exists() and not self._file.is_symlink():
             return None
         self._loaded = self._load(self._file)
@@ -241,7 +238,6 @@ class Snapshots:
 
 
 def slices(entries: list[tuple[tuple[str, str], StoredEntry]]) -> Iterator[list[tuple[Any, ...]]]:
-    """Yield the entries as rows, grouped into the slices of a snapshot file."""
     rows: list[tuple[Any, ...]] = []
     characters = 0
     for place, entry in entries:

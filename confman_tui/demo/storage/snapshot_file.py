@@ -29,8 +29,6 @@ EntryRow = tuple[str, str, str, str, int, str, str]
 
 
 class Head(msgspec.Struct, frozen=True, array_like=True, forbid_unknown_fields=True):
-    """The header of a snapshot file."""
-
     last: RaftEntry
     previous: RaftEntry
     """The last two log entries that the snapshot includes."""
@@ -93,7 +91,6 @@ class SnapshotReader:
             raise DamagedError(self._path, f"entry {index} can't be used: {error}", len(MAGIC)) from None
 
     def entries(self) -> Iterator[EntryRow]:
-        """Yield all rows, then close the file."""
         with self._file:
             missing = self.head.rows
             while missing:

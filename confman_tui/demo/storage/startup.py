@@ -18,8 +18,6 @@ SNAPSHOT = "snapshot"
 
 
 class Storage(NamedTuple):
-    """A node's opened journal and snapshots."""
-
     journal: NodeJournal
     snapshots: Snapshots
 

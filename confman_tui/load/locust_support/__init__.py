@@ -1,1 +1,1 @@
-"""Embeds Locust as a library: its import, its logs, its CSV files and the use of its private names."""
+"""Uses Locust as a library: its import, its logs, its CSV files and its private names."""

@@ -25,8 +25,7 @@ class CsvFiles:
     """The files of one run. None of its methods raises `OSError`; `error` says what went wrong."""
 
     def __init__(self, environment: Any, prefix: Path, *, full_history: bool = False) -> None:
-        """``full_history``: ``_stats_history.csv`` gets a row a second for each kind of request, with the percentiles
-        of the last seconds, and not one row for all together since the start."""
+        """With ``full_history``, ``_stats_history.csv`` has recent percentiles per request kind, not run totals."""
         self._prefix = prefix
         self._temporary = prefix.parent / f".{prefix.name}.{os.getpid()}.part"
         self._writer: Any = None
@@ -49,10 +48,8 @@ class CsvFiles:
             self._record_error(error)
 
     def finish(self) -> tuple[Path, ...]:
-        """Write the last rows, which Locust's loop leaves out, and rename the files; returns their final paths.
-
-        To be called when the users are gone and `write_each_second` runs no more.
-        """
+        """Write the last rows, which Locust's loop leaves out, rename the files, and return their paths. Call it after
+        the users and `write_each_second` have ended."""
         writer = self._writer
         if writer is None or self.error:
             self.discard()

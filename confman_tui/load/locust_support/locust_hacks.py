@@ -17,19 +17,14 @@ def has_begun(user: Any) -> bool:
 
 
 def stop_after_task(user: Any) -> None:
-    """Let a user finish its present task and then end, even while it waits between two tasks.
-
-    `User.stop` kills a waiting user at once. Unnecessary once that can be asked not to.
-    """
+    """Let a user finish its current task and then end, even while it waits between two tasks. Unnecessary once
+    `User.stop` can spare a waiting user."""
     user._state = LOCUST_STATE_STOPPING
 
 
 def write_history_rows(writer: Any, at: float) -> None:
-    """Write the rows of ``_stats_history.csv`` for this moment (seconds since the epoch).
-
-    `StatsCSVFileWriter.stats_writer` writes them each second and leaves out the end of a run. Unnecessary once it
-    writes its last rows when it is stopped.
-    """
+    """Write the ``_stats_history.csv`` rows for ``at`` (seconds since the epoch). Unnecessary once
+    `StatsCSVFileWriter.stats_writer` writes its last rows when it is stopped."""
     writer._stats_history_data_rows(writer.stats_history_csv_writer, at)
 
 

@@ -47,4 +47,4 @@ class LogStream:
             logging.getLogger(__name__).error("%s", text.rstrip())
 
     def flush(self) -> None:
-        """Does nothing: lines are logged at once."""
+        """Do nothing: lines are logged at once."""

@@ -1,7 +1,5 @@
-"""Imports Locust as this program needs it, once for each process that generates load.
-
-Call `prepare_locust` on the main thread, before the TUI starts: importing Locust replaces the SIGWINCH handler.
-"""
+"""Imports Locust once in each process that generates load. Call `prepare_locust` on the main thread before the TUI
+starts, because importing Locust replaces the SIGWINCH handler."""
 
 from __future__ import annotations
 
@@ -18,15 +16,12 @@ _prepared = False
 
 
 def prepare_locust() -> None:
-    """Import Locust as this program needs it: no monkey patching, signal handlers as before.
-
-    Only the main thread can do this, since importing Locust registers a signal handler. Doing it again does nothing.
-    """
+    """Import Locust once, without monkey patching, and restore the SIGWINCH handler. Main thread only."""
     global _prepared
     if _prepared:
         return
     if threading.current_thread() is not threading.main_thread():
-        raise RuntimeError("prepare() must be called on the main thread")
+        raise RuntimeError("prepare_locust() must be called on the main thread")
     variable = "LOCUST_SKIP_MONKEY_PATCH"
     variable_before = os.environ.get(variable)
     handler_before = signal.getsignal(signal.SIGWINCH)
@@ -48,15 +43,13 @@ class _StubTlsContext:
     """An unused TLS context that loads no certificates."""
 
     def load_verify_locations(self, cafile: str) -> None:
-        """Reads nothing."""
+        """Do nothing: the context is never used."""
 
 
 @contextlib.contextmanager
 def _without_web_ui_and_cas() -> Iterator[None]:
-    """Keep Locust from importing its web UI (Flask) and from loading the CAs of its `HttpUser`, both unused here.
-
-    The two take as long as the rest of Locust. Unnecessary once Locust loads them on demand.
-    """
+    """Keep Locust from importing Flask and loading the CAs of `HttpUser`: both are unused here, and double its import
+    time. Unnecessary once Locust loads them on demand."""
     if "locust" in sys.modules:
         yield
         return

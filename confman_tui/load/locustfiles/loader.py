@@ -71,7 +71,6 @@ def is_library(filename: str) -> bool:
 
 
 def _format_import_error(error: BaseException, path: str) -> str:
-    """Return ``file:line: error`` for the innermost line of the user's own code."""
     places = [(frame.filename, frame.lineno) for frame in traceback.extract_tb(error.__traceback__)]
     text = str(error)
     if isinstance(error, SyntaxError) and error.filename:

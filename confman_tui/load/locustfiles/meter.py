@@ -26,7 +26,7 @@ from confman_tui.load.workers.protocol.messages import sanitize_text
 
 MAX_NAMES, MAX_ERROR_TEXTS, MAX_TRACEBACKS, MAX_FRAMES = 50, 40, 10, 10
 OTHER = "(other)"
-"""Replaces the names and texts beyond those limits."""
+"""Replaces the request names, error texts and tracebacks beyond the limits above."""
 UNKNOWN_NODE = "elsewhere"
 """The node of a request that went to none of the cluster's addresses."""
 _READ_METHODS = frozenset(("GET", "HEAD", "OPTIONS", "LIST", "READ"))
@@ -45,7 +45,7 @@ class Meter:
         self.stalls = StallMeter()
         self.in_flight: dict[int, float] = {}
         self.users: dict[Any, tuple[int, Any]] = {}
-        """Number and user, by greenlet."""
+        """Each user's number and `User` object, by its greenlet."""
         self.nodes: dict[str, str] = {}
         self.trouble = ""
         """A failure that suggests an outage, until the worker has reported it."""
@@ -163,7 +163,7 @@ class Meter:
         self.errors[key] = replace(self.errors[key], count=self.errors[key].count + 1)
 
     def close_second(self, at: float, users: int, lag_s: float) -> tuple[SecondCounts, dict[str, Any]]:
-        """Close the present second; returns its counts, and Locust's statistics in the form of a worker's report."""
+        """End the current second, and return its counts and Locust's statistics as a worker reports them."""
         second, stats = self.recorder.close_second(at, self, users=users, hub_lag_s=lag_s), self.unreported_stats
         second.named, self._counts_by_label = self._counts_by_label, {}
         report = {

@@ -62,7 +62,7 @@ class WorkerProcess:
             protocol.send(self._connection, message)
 
     def wait_until_loaded(self) -> str:
-        """Wait for `Loaded` and return its digest. Raises UsageError if the file can't be run."""
+        """Wait for `LocustfileLoaded` and return its digest. Raises UsageError if the file can't be run."""
         path = self._plan.workload.locustfile
         with gevent.Timeout(
             IMPORT_TIMEOUT_S, UsageError(f"{path} did not finish loading within {IMPORT_TIMEOUT_S:g} s")
@@ -95,7 +95,6 @@ class WorkerProcess:
             gevent.sleep(0.001)  # a file that prints without end must not keep this thread busy
 
     def kill(self) -> None:
-        """Kill the worker and the processes that the file has started."""
         with contextlib.suppress(OSError):
             os.killpg(self.process.pid, signal.SIGKILL)
 
@@ -110,10 +109,8 @@ class WorkerProcess:
 
 
 def check_locustfiles(settings: Settings) -> None:
-    """Import each file in a worker, with a dummy key registry, as nothing is seeded yet.
-
-    Raises UsageError if a file can't be imported, or uses what is not supported.
-    """
+    """Import each locustfile in a worker, with a dummy key registry, as nothing is seeded yet. Raises UsageError if a
+    file can't be imported or uses an unsupported feature."""
     namespaces = namespaces_of(TIERS[settings.tier])
     with tempfile.TemporaryDirectory(prefix="confman-tui-") as folder:
         registry = Path(folder) / "key-registry.json"

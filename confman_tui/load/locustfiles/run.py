@@ -28,9 +28,9 @@ from confman_tui.load.workers.protocol.messages import BeginRun, EndRun, Trouble
 STOP_TIMEOUT_S = 4.0
 """A worker that has not reported its last second this long after the end is killed."""
 TEARDOWN_TIMEOUT_S = 15.0
-"""How long ``on_stop`` and the file's listeners may take after that."""
+"""How long ``on_stop`` and the file's listeners may take after `STOP_TIMEOUT_S`."""
 _SHUTDOWN_TIMEOUT_S = 1.5
-"""Replaces both limits when the program is exiting."""
+"""Replaces the stop and teardown timeouts when the program is exiting."""
 _ATEXIT_TIMEOUT_S = 1.0
 
 
@@ -56,7 +56,7 @@ class LocustfileRun:
         setup_distributed_stats_event_listeners(self._environment.events, self._environment.stats)
 
     def load(self, plan: RunPlan, registry_file: str) -> str:
-        """Start the workers and wait until they are ready; returns the file's digest. Raises UsageError."""
+        """Start the workers, wait until they are ready, and return the file's digest. Raises UsageError."""
         try:
             for index in range(plan.workers):
                 self._workers.append(WorkerProcess(plan, index, registry_file))

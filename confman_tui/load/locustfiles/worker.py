@@ -1,7 +1,5 @@
-"""The process that runs a locustfile. Its argument is the descriptor of its socket to the program.
-
-The file sees what it would under ``locust --headless``: a `LocalRunner`, the global events and monkey patching.
-"""
+"""The process that runs a locustfile; its argument is the descriptor of its socket to the program. As under ``locust
+--headless``, the file sees a `LocalRunner`, the global events and monkey patching."""
 
 from __future__ import annotations
 

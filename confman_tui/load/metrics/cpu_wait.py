@@ -6,10 +6,8 @@ from pathlib import Path
 
 
 def run_queue_wait_s(thread: int) -> float | None:
-    """Return the seconds that a thread of this process has waited for a core, or None where that is unavailable.
-
-    ``thread`` is a `threading.get_native_id`. Linux's schedstat holds the ns spent running, then those spent waiting.
-    """
+    """Return the seconds that a thread (by native ID) has waited for a core, or None if unavailable. Linux's schedstat
+    lists the ns spent running, then the ns spent waiting."""
     try:
         fields = Path(f"/proc/self/task/{thread}/schedstat").read_text(encoding="ascii").split()
         return int(fields[1]) / 1e9

@@ -64,8 +64,6 @@ def gauges_of(sample: SecondSample, generator: GeneratorSample | None) -> dict[s
 
 
 class _WeightedMeans:
-    """Mean and maximum per name, weighted by time."""
-
     def __init__(self) -> None:
         self._sums: dict[str, tuple[float, float, float]] = {}
 

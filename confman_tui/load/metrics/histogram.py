@@ -70,8 +70,7 @@ class LatencyCounts:
         return whole
 
     def nearest_ranks(self, percents: Iterable[float]) -> list[int]:
-        """Return nearest-rank percentiles: each bucket's upper bound, capped at the maximum. Raises ValueError if
-        empty."""
+        """Return nearest-rank percentiles as bucket upper bounds, capped at the maximum. Raises ValueError if empty."""
         found = nearest_ranks(self._counts, percents)
         return [min(bucket + (1 << _bucket_width_log2(bucket)) - 1, self._greatest) for bucket in found]
 
@@ -80,19 +79,14 @@ class LatencyCounts:
 
 
 def _bucket_width_log2(value: int) -> int:
-    """Return log2 of the width of the value's bucket, which begins at a multiple of that width.
-
-    A histogram from 1 with 3 digits has a bucket for each value below 2,048, and 1,024 for each doubling from there on
-    (HdrHistogram: the sub-buckets' count is the power of two that reaches 2 × 10 ** digits).
-    """
+    """Return log2 of the width of the value's bucket, which begins at a multiple of that width. With 3 digits,
+    HdrHistogram has a bucket for each value below 2,048, and 1,024 buckets for each doubling from there on."""
     return max(0, value.bit_length() - _EXACT_BELOW_US.bit_length() + 1)
 
 
 def histogram_of(latencies: Mapping[int, int]) -> HdrHistogram:
     """Build an HdrHistogram (1 µs to 60 s, 3 digits) from counts by latency in µs; greater values count as 60 s.
-
-    The buckets are filled directly, since HdrHistogram's own recording takes several Python calls per value.
-    """
+    Buckets are filled directly, since recording takes several Python calls per value."""
     whole = HdrHistogram(LOWEST_US, HIGHEST_US, SIGNIFICANT_DIGITS)
     if not latencies:
         return whole
@@ -114,9 +108,7 @@ def histogram_of(latencies: Mapping[int, int]) -> HdrHistogram:
 
 def percentiles_us(counts: LatencyCounts, percents: Iterable[float]) -> Mapping[float, int | None]:
     """Return nearest-rank percentiles, at most 0.1 % too high and never above the maximum; all None if empty.
-
-    HdrHistogram's own method takes the rank ``max(1, round(percent / 100 * n))``, which may be one less.
-    """
+    HdrHistogram's own method rounds the rank, which may then be one too low."""
     wanted = list(percents)
     if not counts.total:
         return dict.fromkeys(wanted)

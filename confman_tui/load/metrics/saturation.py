@@ -33,7 +33,7 @@ MIN_DURATION_S = 3.0
 FULL_MACHINE_CPU = 0.95
 """Share of busy cores at which another process would find no free core."""
 HALF_IDLE_MACHINE_CPU = 0.60
-"""Share of busy cores below which a thread that waits for one is probably held back by a limit of its own."""
+"""Share of busy cores below which a thread that waits for a core is probably throttled by a CPU quota."""
 HIGH_CPU_WAIT = 0.10
 """Share of time spent waiting for a core at which further processes would only wait as well."""
 _SLACK_S = 0.05
@@ -68,13 +68,13 @@ class GeneratorBound:
     """The finding that the load generator, and not the cluster, limited a run."""
 
     seconds: int
-    """The total duration, without periods of less than 3 s."""
+    """How long the generator was at its limit, not counting periods under 3 s."""
     reason: str
     """What was at its limit, without a full stop."""
     advice: str
-    """What to do about it, without a full stop."""
+    """How to relieve the generator, without a full stop."""
     since: float | None = field(default=None, compare=False)
-    """When that began, in seconds since the epoch; None in results of early versions."""
+    """When the generator reached its limit, in seconds since the epoch; None in results of early versions."""
 
 
 class GeneratorLimit(StrEnum):
@@ -191,8 +191,7 @@ class _SaturatedPeriod:
         return self.sums["wait"] > HIGH_CPU_WAIT * self.seconds
 
     def _explain_cpu_wait(self, limit: GeneratorLimit) -> tuple[str, str]:
-        """Return why the generator did not get the cores it needed, and advice; both empty if it did or that is
-        unknown."""
+        """Return why the generator lacked cores, and advice; both empty if it did not or that is unknown."""
         if (
             limit is GeneratorLimit.LACK
             or not self.sums["known"]
@@ -231,7 +230,6 @@ def _format_cpu_use(who: str, cpu: float, wait: float) -> str:
 
 
 def engine_cpu_wait(generator: GeneratorSample | None) -> float:
-    """Return the share of time in which the load's thread waited for a core, or 0 if unknown."""
     return generator.engine_wait or 0.0 if generator is not None else 0.0
 
 

@@ -86,16 +86,15 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     worker_cpu: WorkerTimeShares = {}
     worker_wait: WorkerTimeShares = {}
     client_stall_s: Seconds = 0.0
-    """This and the next two fields hold the second's `Stalls`."""
+    """With `stalled` and `still_stalled`, the second's `Stalls`."""
     stalled: Annotated[list[Number], Meta(max_length=2 * MAX_USERS)] = []
     still_stalled: UserCount = 0
     named: Annotated[dict[Text, OperationCounts], Meta(max_length=100)] = {}
-    """A locustfile's requests once more, by type and name."""
+    """A locustfile's requests by type and name; `by_node` counts them too."""
 
     @classmethod
     def merged(cls, parts: Iterable[SecondCounts]) -> SecondCounts:
-        """Return the sum of one second's counts from several processes; the maximum for ages, lags and
-        ``engine_cpu``."""
+        """Sum one second's counts from several processes; ages, lags and ``engine_cpu`` take the maximum."""
         parts = tuple(parts)
         whole = cls(min(part.start for part in parts), max(part.end for part in parts))
         for part in parts:

@@ -16,7 +16,7 @@ _IDLE_SCAN_EVERY_S = 0.02
 
 
 class Stalls(NamedTuple):
-    """The waits that ended in one interval or still go on."""
+    """The client stalls of one interval: waits for a success that ended in it or still go on."""
 
     longest_s: float
     stalled_users: list[int]
@@ -60,10 +60,8 @@ class StallMeter:
         self._wait_before_think_s[user] = at - self._waiting_since[user]
 
     def mark_idle(self, user: int, would_use: Callable[[str], bool]) -> None:
-        """Note that a user of an open loop has failed and may not get another turn for a long time.
-
-        Its wait ends when a retry would have succeeded: when any user succeeds on a node that it ``would_use``.
-        """
+        """Note that an open-loop user has failed and may not send again for long. Its wait ends when a retry would have
+        succeeded: when any user succeeds on a node that it ``would_use``."""
         self._idle[user] = would_use
 
     def end_wait(self, user: int, at: float) -> None:
@@ -80,8 +78,7 @@ class StallMeter:
             self._longest_s = waited_s
 
     def close_interval(self, at: float) -> Stalls:
-        """Return the interval's stalls. Ongoing waits count with their length so far, and again in the next
-        interval."""
+        """Return the interval's stalls. Ongoing waits count so far, and again in the next interval."""
         waits = {user: self._wait_before_think_s.get(user, at - since) for user, since in self._waiting_since.items()}
         ongoing = self._failing | {user for user, waited_s in waits.items() if waited_s >= STALL_THRESHOLD_S}
         stalls = Stalls(max([self._longest_s, *waits.values()]), sorted(self._stalled_users | ongoing), len(ongoing))

@@ -80,7 +80,6 @@ class _Sums:
     def latencies_of(
         self, kinds: Collection[OperationKind] = tuple(OperationKind), node: str | None = None
     ) -> LatencyCounts:
-        """Return the latencies of these operations, on one node or on all."""
         return LatencyCounts.merged(
             *(counts for (sent_to, kind), counts in self.latencies.items() if kind in kinds and node in (None, sent_to))
         )
@@ -268,8 +267,7 @@ def _operation_outcome(counts: LatencyCounts, failed: int) -> OperationOutcome:
 
 
 def _operation_sample(counts: OperationCounts, known: tuple[int | None, int | None] | None) -> OperationSample:
-    """Return the sample of one operation. ``known`` is its p50 and p99, if at hand, to save sorting on the load's
-    thread."""
+    """Return one operation's sample. Passing its ``known`` p50 and p99 saves sorting on the load's thread."""
     latencies = counts.latencies
     p50, p99 = known or (nearest_ranks(latencies, (50, 99)) if latencies else (None, None))
     return OperationSample(sum(latencies.values()), counts.failed, p50, p99, latencies)

@@ -50,7 +50,6 @@ class CasRequests:
         self._cached_states: dict[int, _CounterState | None] = {}
 
     def next(self) -> tuple[OperationKind, _Increment | _CounterRead]:
-        """Return a request that increments a counter, or that reads the counter if its state is unknown."""
         number = self._choose()
         namespace, key = self._keys.namespaces.counters, self._keys.name(number)
         seen = self._cached_states.get(number, _ABSENT)

@@ -1,7 +1,5 @@
-"""Generates the values that a run writes: of exactly the requested length, and cheaply, as each write needs one.
-
-Per value of 1 KB, random text costs some 3 µs with its digest, JSON some 10 µs, and a constant value nothing.
-"""
+"""Generates the values that a run writes, of exactly the requested length. Each write needs a value, so they are cheap:
+per KB, random text costs some 3 µs with its digest, JSON some 10 µs, and a constant nothing."""
 
 from __future__ import annotations
 
@@ -20,15 +18,12 @@ _JSON_CHECKSUM_START = '],"checksum":"'
 _JSON_END = '"}'
 
 PayloadFactory = Callable[[bytes], bytes]
-"""Makes a value in ASCII. Takes the hex digits that no other write of any run has."""
+"""Makes an ASCII value from hex digits that are unique to one write."""
 
 
 def payload_factory(kind: PayloadKind, size_bytes: int) -> PayloadFactory:
-    """Return a function that makes values of this kind and length.
-
-    Each value contains the digits it is given, or as many of them as fit: JSON at the beginning, other values at the
-    end. Where JSON would not fit, the value is random text.
-    """
+    """Return a function that makes values of this kind and length. Each contains as many of the given digits as fit:
+    JSON at the start, others at the end. Where JSON would not fit, the value is random text."""
     if kind is PayloadKind.SAME:
         value = _random_text(size_bytes)
         return lambda digits: value

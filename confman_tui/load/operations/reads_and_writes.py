@@ -97,7 +97,6 @@ class WriteMaker:
         makers = [payload_factory(plan.payload_kind, size) for size in sizes]
         draw = weighted(makers, sizes.values())
         self.payload = makers[0] if len(makers) == 1 else lambda digits: draw()(digits)
-        """Makes a value of one of the workload's sizes."""
         self._encoded = system.encoded
         self._computes_digests = digests
         self._constant_value = (

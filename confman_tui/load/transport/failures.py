@@ -61,10 +61,8 @@ def failure_from_redirect(status: int, location: str) -> RequestFailure:
 
 
 def failure_from_response(status: int, outcome: Outcome, node: str, *, grpc: bool = False) -> RequestFailure:
-    """Return the failure for a response other than 200 from the node with the short name ``node``.
-
-    With ``grpc``, the status is only the HTTP equivalent of a gRPC code.
-    """
+    """Return the failure for a response other than 200; ``node`` is a short name. With ``grpc``, the status is only the
+    HTTP equivalent of a gRPC code."""
     meaning, not_done, text = outcome
     if meaning in _CAUSE_BY_MEANING:
         failure = RequestFailure(_CAUSE_BY_MEANING[meaning], did_not_happen=not_done)

@@ -25,8 +25,7 @@ class _GrpcConnection(NodeSocket):
         self._max_body_bytes = options.max_body_bytes
         self._channel = Channel(self._max_body_bytes)
         self._routes: dict[tuple[str, int, int], tuple[Route, object]] = {}
-        """Routes by path and by the ids of the header mappings, which are referenced so that their ids aren't
-        reused."""
+        """Routes by path and header-mapping ids; the mappings are referenced so that their ids aren't reused."""
 
     def send_request(self, request: Request, identity: Mapping[str, str], deadline: float) -> RawResponse:
         _, path, body, headers = request

@@ -143,11 +143,9 @@ class Http1Client:
         """Encoded headers by the ids of their source mappings, which are referenced so that their ids aren't reused."""
 
     def send_request(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> RawResponse:
-        """Send a request once to a base URL and read its response by ``deadline`` (`time.perf_counter`).
-
-        ``identity`` holds the headers with the API key or token. Raises OSError or HTTPParseError, and closes the
-        connection, if no response arrives within the limits.
-        """
+        """Send a request once to a base URL and read the response by ``deadline`` (`time.perf_counter`). ``identity``
+        holds the authentication headers. Without a response within the limits, closes the connection and raises OSError
+        or HTTPParseError."""
         connection = self._connections.get(node)
         if connection is None:
             connection = self._connections[node] = _HttpConnection(node, self._options)

@@ -1,7 +1,5 @@
-"""A user's persistent socket to one node, for HTTP/1.1 and gRPC alike.
-
-Written for geventhttpclient 2.6, whose pool is extended through methods that it calls private.
-"""
+"""A user's persistent socket to one node, for HTTP/1.1 and gRPC. Extends private methods of the connection pool of
+geventhttpclient 2.6."""
 
 from __future__ import annotations
 
@@ -40,10 +38,8 @@ class ClientOptions:
 
 
 class _SocketOpener(ConnectionPool):
-    """Opens sockets, trying first the host's address that last accepted a connection.
-
-    The error that is raised is then that address's, and not that of an address where the node never listened.
-    """
+    """Opens sockets, trying first the host's address that last accepted a connection, so that errors come from there
+    and not from an address where the node never listened."""
 
     tls: Any = None
     tunnel = False

@@ -1,2 +1,1 @@
-"""Generates load from several processes with Locust's master and workers, with exact metrics and every write
-recorded."""
+"""Generates load from several processes with Locust's master and workers, with exact metrics and write logs."""

@@ -18,10 +18,8 @@ _HANDSHAKE_TIMEOUT_S = 2.0
 
 
 def first_certificate_error(nodes: Iterable[str], options: TlsOptions) -> str:
-    """Return which node (base URL) is the first with an untrusted certificate, and why; empty if there is none.
-
-    Skips nodes that are unreachable or don't use TLS. Call it in a greenlet. Raises UsageError for an unusable CA file.
-    """
+    """Return the first node with an untrusted certificate and the reason, or an empty string. Skips unreachable and
+    plain-HTTP nodes. Call it in a greenlet. Raises UsageError for an unusable CA file."""
     nodes = [node for node in nodes if needs_tls((node,))]
     if not nodes or options.insecure:
         return ""

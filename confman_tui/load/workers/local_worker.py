@@ -1,8 +1,5 @@
-"""The process of one local worker. Its argument is the path of its log.
-
-Started by `confman_tui.load.workers.master_side.launcher` only. It ends when its master asks it to, or when its
-standard input is closed.
-"""
+"""The process of one local worker, which only the master's `Launcher` starts; its argument is the path of its log. It
+ends at the master's request, or when its standard input is closed."""
 
 from __future__ import annotations
 

@@ -44,7 +44,7 @@ from confman_tui.settings.values import host_port
 from confman_tui.systems.registry import is_file
 
 MASTER_TIMEOUT_S = 3.0
-"""Locust's master answers a heartbeat every second; after this long without an answer, it is considered gone."""
+"""Locust's master responds to a heartbeat every second; after this long without a response, it counts as gone."""
 _JOIN_RETRY_S = 0.5
 _CLOCK_SYNC_EVERY_S = 2.0
 _INITIAL_CLOCK_SYNC_EVERY_S = 0.05
@@ -64,7 +64,7 @@ class LocustWorker(WorkerRunner):
         self.refusal = ""
         self.exit_reason = ""
         self.last_message_at = now()
-        """When the master last answered a heartbeat."""
+        """When the master last responded to a heartbeat."""
         self.exit_requested = Event()
         self._last_wait_message_at = 0.0
         self.handshake_failed = False
@@ -242,10 +242,8 @@ class LocustWorker(WorkerRunner):
         super().handle_message(msg)
 
     def heartbeat_timeout_checker(self) -> None:  # type: ignore[override]
-        """End a remote worker whose master is silent; Locust's own method would let it run for another minute.
-
-        A local worker ends when its standard input is closed instead, so that a pause does not make it look orphaned.
-        """
+        """End a remote worker whose master is silent; Locust would wait another minute. A local worker ends with its
+        standard input instead, so that a pause does not make it look orphaned."""
         while self.options.anchor is None:
             gevent.sleep(0.25)
             if now() - self.last_message_at > MASTER_TIMEOUT_S:

@@ -32,7 +32,6 @@ class WorkerPlan:
     """How many local and remote workers generate the load, and where they join."""
 
     local: int
-    """Processes that this program starts on this machine."""
     remote: int = 0
     """Workers that are started elsewhere (``confman-tui worker``); a run waits for them."""
     bind: tuple[str, int] = ("127.0.0.1", 0)
@@ -56,7 +55,6 @@ class WorkerConfig:
     wait_s: float
     """How long the master may take to respond."""
     token: str = field(repr=False)
-    """The secret with which workers authenticate, in hex digits."""
     anchor: float | None = None
     """The master's `clock_anchor` for a local worker; None for a remote worker, which requests the master's time."""
     ticket: str = field(default="", repr=False)
@@ -86,7 +84,6 @@ class WorkerShare:
     """The part of a run that one worker carries out."""
 
     index: int
-    """The worker's position, from 0."""
     count: int
     first_user: int
     token: str

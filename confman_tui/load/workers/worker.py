@@ -1,7 +1,4 @@
-"""A worker's main loop: joins a master and generates load for it, run after run, until the master ends.
-
-Local workers, which the program starts, and ``confman-tui worker`` on another machine share this code.
-"""
+"""The main loop of local and remote workers: joins a master and generates its load until the master ends."""
 
 from __future__ import annotations
 

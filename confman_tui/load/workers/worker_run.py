@@ -37,8 +37,7 @@ from confman_tui.load.workers.protocol.messages import (
 FLUSH_EVERY_S = 0.02
 """Writes are reported to the master at most this often."""
 MIN_FLUSH_DELAY_S = 0.003
-"""A lone write is reported this soon: the probe writes whenever it sees no other write, and must not start too
-early."""
+"""A lone write is reported this soon, so that the probe does not see a gap and write too early."""
 PULSE_EVERY_S = 0.25
 _WARMUP_TOLERANCE_S = 0.0005
 
@@ -117,7 +116,6 @@ class WorkerRun(Run):
         self._context.set_rate(rate)
 
     def abort(self) -> None:
-        """End the run at once: its results are no longer needed."""
         self._context.stopping = True
         gevent.killall([greenlet for greenlet in self._greenlets if greenlet is not gevent.getcurrent()])
         self._detach()

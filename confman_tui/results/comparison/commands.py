@@ -62,10 +62,8 @@ def _print_error(text: str) -> None:
 def compare_all(
     store: RunStore, old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: bool = False
 ) -> tuple[list[RunComparison], list[str]]:
-    """Compare two sets of runs scenario by scenario, including their repeats and series steps.
-
-    Returns the comparisons and a sentence for each mismatch. Raises UsageError if nothing is comparable.
-    """
+    """Compare two sets of runs per scenario, with their repeats and steps; returns the comparisons and a sentence per
+    mismatch. Raises UsageError if nothing is comparable."""
     families = cache(families_in)
     before, after = (_group_by_key(families, side) for side in (old, new))
     if len(before) == 1 and len(after) == 1:
@@ -108,7 +106,7 @@ def _group_by_key(families: Callable[[Path], Families], runs: Sequence[StoredRun
         payload = manifest.payload_bytes if manifest.parent else None
         number = 1
         if manifest.parent and manifest.repeat <= 1:
-            # the steps of a sweep have the same name and differ in their entries
+            # the steps of a sweep have the same name and differ in their key count
             step = (manifest.parent, manifest.scenario, payload)
             number = numbers[step] = numbers.get(step, 0) + 1
         elif manifest.parent:

@@ -99,11 +99,8 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _Property]] = {
 
 
 def differences(old: Sequence[Manifest], new: Sequence[Manifest], old_side: Side, new_side: Side) -> tuple[str, ...]:
-    """Return the differences that make the runs not comparable, such as ``users: 10 against 50``.
-
-    A property that is unknown on one side (Confman does not report its version) counts as equal. The runs of one side
-    are pooled, so they must also agree on the cluster.
-    """
+    """Return what makes the runs not comparable, such as ``users: 10 against 50``. Properties unknown on one side
+    (Confman's version) count as equal. A side's runs are pooled, so they must also agree on the cluster."""
     reasons = _load_differences(old, new)
     for name, describe in _PROPERTIES[DifferenceKind.CLUSTER].items():
         if any(len(_values(describe, side)) > 1 for side in (old, new)):

@@ -210,8 +210,7 @@ def _name(before: _Pooled, after: _Pooled) -> str:
 
 
 def _metrics(before: _Pooled, after: _Pooled) -> list[ComparedMetric]:
-    """Return the metrics with a value on at least one side. Reads and writes are separate if every run has both, since
-    a combined percentile mostly reflects their proportion."""
+    """Return the metrics to compare; reads and writes separately if all runs have both, as their mix skews totals."""
     samples = (*before.samples, *after.samples)
     there = {name for sample in samples for name, value in sample.values.items() if value is not None}
     apart = all(sample.values.get("reads_p50_us") and sample.values.get("writes_p50_us") for sample in samples)

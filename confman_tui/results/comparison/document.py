@@ -48,10 +48,8 @@ def _side(side: Side) -> dict[str, Any]:
 
 
 def _metric(compared: MetricComparison) -> dict[str, Any]:
-    """Serialize one metric. ``change`` is relative (0.03 is 3 % more) or, for shares, the difference.
-
-    Values and ``shift`` are in the metric's unit. ``p_together`` is ``p`` corrected for all metrics.
-    """
+    """Serialize a metric. ``change`` is relative (0.03 is 3 % more) or, for shares, the difference; values and
+    ``shift`` are in the metric's unit; ``p_together`` is ``p`` corrected for all metrics."""
     return {
         "metric": compared.metric.name,
         "unit": str(compared.metric.unit),

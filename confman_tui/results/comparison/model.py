@@ -11,8 +11,6 @@ from confman_tui.results.store.manifest import Manifest
 
 
 class ComparisonVerdict(StrEnum):
-    """Whether a metric got better or worse."""
-
     BETTER = "better"
     WORSE = "worse"
     NO_DIFFERENCE = "no difference shown"
@@ -22,8 +20,6 @@ class ComparisonVerdict(StrEnum):
 
 
 class ComparisonUnit(StrEnum):
-    """The unit in which a compared metric is stored."""
-
     PER_SECOND = "req/s"
     MICROSECONDS = "us"
     SECONDS = "s"
@@ -32,8 +28,6 @@ class ComparisonUnit(StrEnum):
 
 
 class SignificanceTest(StrEnum):
-    """The statistical test for a single metric."""
-
     WELCH = "Welch"
     """For values that are means themselves."""
     MANN_WHITNEY = "Mann-Whitney"
@@ -63,8 +57,6 @@ class ComparedMetric:
 
 @dataclass(frozen=True, slots=True)
 class MetricComparison:
-    """The comparison of one metric: old, new, change, interval, verdict."""
-
     metric: ComparedMetric
     old_values: tuple[float, ...]
     new_values: tuple[float, ...]
@@ -121,7 +113,6 @@ class Side:
     """``run``, or ``round`` for a drill."""
     manifests: tuple[Manifest, ...] = ()
     histograms: tuple[str, ...] = ()
-    """The encoded latency histograms of its scenario runs."""
 
     @property
     def title(self) -> str:

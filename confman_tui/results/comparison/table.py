@@ -58,7 +58,6 @@ def comparison_table(comparison: RunComparison) -> Table:
 
 
 def comparison_tables(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> list[Table]:
-    """Return the tables for a report, each with its intro lines and legend as notes."""
     tables = [replace(comparison_table(one), notes=(*intro_lines(one), *one.notes, *LEGEND)) for one in comparisons]
     return [table for table in (*tables, Table("Not compared", (), (), problems)) if table]
 

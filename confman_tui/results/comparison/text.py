@@ -65,7 +65,6 @@ def _signed_percent(share: float) -> str:
 
 
 def summary(comparison: RunComparison) -> str:
-    """Return one sentence that says which metrics are worse, better or unchanged."""
     if comparison.metrics and all(one.verdict is ComparisonVerdict.TOO_FEW for one in comparison.metrics):
         main = [one for one in comparison.metrics if one.metric.name in _MAIN_METRICS] or comparison.metrics[:3]
         changes = ", ".join(f"{one.metric.label} {change_text(one)}" for one in main)

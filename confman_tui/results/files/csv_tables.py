@@ -1,8 +1,5 @@
-"""Reads CSV files of results that an editor or a spreadsheet program may have saved again.
-
-Those change the encoding, the separator and the decimal mark, group digits, and put rows above the heading. What can
-only be meant in one way is read so; anything else is refused with its line.
-"""
+"""Reads CSV files of results, even after an editor or spreadsheet has changed the encoding, separator, decimal mark or
+digit grouping, or added rows above the heading. Anything ambiguous is refused with its line number."""
 
 from __future__ import annotations
 
@@ -21,7 +18,7 @@ _MAX_ROWS_ABOVE_HEADING = 20
 _DIGIT_GROUP_SEPARATORS = " \u00a0\u202f'\u2019"
 _NUMBER = re.compile(rf"[+-]?\d[\d.,{_DIGIT_GROUP_SEPARATORS}]*([eE][+-]?\d+)?")
 _GROUPED = re.compile(r"[+-]?[1-9]\d{0,2}([.,])\d{3}(\1\d{3})*")
-"""A whole number with groups of digits, or, with a single group, one with three decimals."""
+"""An integer with digit groups; with a single group, it could also be a number with three decimals."""
 _POINT, _COMMA = ".", ","
 
 Row = dict[str, str | None]
@@ -29,11 +26,8 @@ Row = dict[str, str | None]
 
 
 def read_table(data: bytes, needed: Collection[str], others: Collection[str] = ()) -> Iterator[Row]:
-    """Yield the non-blank rows below the heading, with numbers in Python's notation.
-
-    ``needed`` and ``others`` are the required and optional columns. A missing column or an ambiguous number raises
-    ValueError, whose text completes a sentence that starts with the file's name.
-    """
+    """Yield the non-blank rows, with numbers in Python's notation; the columns ``others`` are optional. Raises
+    ValueError for a missing column or ambiguous number, with a text that is worded to follow the file's name."""
     text = _decode(data)
     separator, above, names = _heading(text, needed, others)
     rows = list(islice(_numbered_rows(text, separator), above + 1, None))
@@ -85,7 +79,7 @@ class _NumberNormalizer:
     """Writes the numbers of a table with a decimal point and without groups of digits."""
 
     def __init__(self, rows: Sequence[tuple[int, list[str]]], separator: str) -> None:
-        """Find the decimal mark; raises ValueError if there are two, or if it can't be told."""
+        """Find the decimal mark; raises ValueError if there are two, or if it is ambiguous."""
         marks: dict[str, str] = {}
         unclear = ""
         for line, cells in rows:

@@ -1,4 +1,5 @@
-"""Writes and reads a drill's ``_drill_rounds.csv`` and ``_drill.json``, and builds its ``--json`` document."""
+"""Converts a drill to and from ``_drill.json``, ``_drill_rounds.csv`` and ``--json``. File errors raise
+ResultsError."""
 
 from __future__ import annotations
 
@@ -103,8 +104,7 @@ def _rolling_document(ended: DrillEnded) -> dict[str, Any]:
 def save_drill(
     ended: DrillEnded, directory: Path, tier: str, cluster: Mapping[str, Any] | None = None
 ) -> tuple[Path, ...]:
-    """Write the drill's CSV and JSON files and return their paths. Raises ResultsError, leaving earlier files
-    intact."""
+    """Write the drill's CSV and JSON files and return their paths. On an error, earlier files stay intact."""
     document = drill_document(ended, cluster, tier)
     cells = [{name: row[name] for name in _COLUMNS} for row in document["rounds"]]
     table = write_rows(directory / f"{tier}-drill_rounds.csv", _COLUMNS, cells)
@@ -113,7 +113,6 @@ def save_drill(
 
 
 def _details(round_: DrillRound) -> dict[str, Any]:
-    """Return the further fields that are needed to restore the round."""
     fault, election = round_.fault, round_.election
     return {
         "total": round_.total,
@@ -127,7 +126,6 @@ def _details(round_: DrillRound) -> dict[str, Any]:
 
 
 def read_drill(path: Path) -> DrillEnded:
-    """Read a file of `save_drill`. Raises ResultsError if it is unreadable or invalid."""
     try:
         document = read_json(path, "drill")
         verdict = document["verification"]

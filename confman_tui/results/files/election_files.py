@@ -53,10 +53,8 @@ def verification_document(verification: Verification | None) -> dict[str, Any] |
 
 
 def verification_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """Invert `verification_document`, without checking types. Early versions stored only lost and phantom keys.
-
-    A missing count raises KeyError, so that it can't pass for zero lost writes.
-    """
+    """Invert `verification_document`, unchecked. A missing count raises KeyError, so that it can't pass for zero lost
+    writes. Early versions stored only lost and phantom keys."""
     broken = document.get("broken")
     if broken is None:
         broken = [{"key": key, "breach": Breach.LOST} for key in document.get("lost_keys", ())]

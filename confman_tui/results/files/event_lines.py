@@ -25,11 +25,8 @@ _CHUNK_BYTES = 1 << 16
 
 
 class RawEventLine(NamedTuple):
-    """A line whose event is not decoded yet."""
-
     at: float
     name: str
-    """The name of the event's class."""
     fields: msgspec.Raw
 
 
@@ -140,7 +137,6 @@ class EventLines:
         return f"{self.path.name}: {'; '.join(parts)}" if parts else ""
 
     def __iter__(self) -> Iterator[tuple[float, Any]]:
-        """Yield (time emitted, event) in order."""
         for line in self.lines():
             try:
                 yield line.at, self.codec.decode(line.name, line.fields)

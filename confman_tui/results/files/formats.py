@@ -1,4 +1,5 @@
-"""Writes JSON and CSV, and reads JSON back: msgspec checks the types, this module the numbers."""
+"""Writes JSON and CSV files atomically, and reads JSON with checked types and numbers. File errors raise
+ResultsError."""
 
 from __future__ import annotations
 
@@ -45,14 +46,12 @@ def _rounded(value: Any, digits: int) -> Any:
 
 
 def write_json(path: Path, document: Mapping[str, Any]) -> Path:
-    """Replace the file atomically. Raises ResultsError."""
     with replacing(path) as stream:
         stream.write(json.dumps(document, indent=2, ensure_ascii=False, allow_nan=False) + "\n")
     return path
 
 
 def write_rows(path: Path, columns: Sequence[str], rows: Iterable[Mapping[str, Any]]) -> Path:
-    """Replace the CSV file atomically. Raises ResultsError."""
     with replacing(path) as stream:
         writer = csv.DictWriter(stream, columns)
         writer.writeheader()
@@ -61,10 +60,8 @@ def write_rows(path: Path, columns: Sequence[str], rows: Iterable[Mapping[str, A
 
 
 def read_json(path: Path, what: str) -> Any:
-    """Parse a JSON file; ``what`` names its kind in errors.
-
-    Raises ResultsError if the file is unreadable or too large, ValueError or RecursionError if it is not JSON.
-    """
+    """Parse a JSON file of the kind ``what``. Raises ResultsError if unreadable or too large, and ValueError or
+    RecursionError if it is not JSON."""
     try:
         found = path.stat()
         if not stat.S_ISREG(found.st_mode):  # reading a pipe would block
@@ -89,7 +86,7 @@ def from_json(fields: object, kind: type[_T]) -> _T:
 
 
 def _check_numbers(value: Any) -> None:
-    """Raise ValueError for a number out of all range. All whole numbers of the model are counts."""
+    """Raise ValueError for an implausibly large number or a negative integer (all integers are counts)."""
     items = [value]
     for item in items:
         kind = type(item)

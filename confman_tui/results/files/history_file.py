@@ -1,8 +1,5 @@
-"""``history.bin.gz``: a run's operations and read-back results.
-
-Inside the gzip stream, whose checksum and length reveal damage, a line of JSON (`_Header`) is followed by the packed
-records of each part (`confman_tui.history.log.RECORD`).
-"""
+"""Writes and reads ``history.bin.gz``, a run's operations and read-back results: a line of JSON (`_Header`), then each
+part's packed records (`confman_tui.history.log.RECORD`). The gzip checksum and length reveal damage."""
 
 from __future__ import annotations
 
@@ -56,8 +53,6 @@ class _Header(_Version):
 
 @dataclass(frozen=True, slots=True)
 class SavedHistory:
-    """A run's operation history, read from its file."""
-
     history: RunHistory
     truncated: frozenset[str]
     """The namespaces whose later operations are missing."""

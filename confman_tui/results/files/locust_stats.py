@@ -24,10 +24,8 @@ _MAX_NUMBER = 1e15
 
 
 def read_stats(path: Path, tier: str, scenario: str) -> ScenarioResult:
-    """Build a result from Locust's CSV. Raises ResultsError if the file is unreadable or not Locust's.
-
-    Locust rounds percentiles, includes failures in latencies, and records no failure causes or key count (-1).
-    """
+    """Build a result from Locust's CSV, which rounds percentiles, includes failures in latencies, and has no failure
+    causes or key count (-1). Raises ResultsError if the file is unreadable or not Locust's."""
     try:
         if path.stat().st_size > _MAX_FILE_BYTES:
             raise ResultsError(f"{path} is larger than any statistics of Locust")
@@ -100,7 +98,6 @@ def _result(path: Path, tier: str, scenario: str, total: Row, rows: Sequence[Row
 
 
 def _number(row: Row, column: str) -> float:
-    """Parse a cell. Raises ValueError unless it is a non-negative number."""
     text = row[column]
     try:
         number = float(text or "")

@@ -23,7 +23,6 @@ def metrics_document(found: NodeMetrics) -> dict[str, Any]:
 
 
 def metrics_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """Invert `metrics_document`, without checking types."""
     times = {"since": from_iso(document["since"]), "until": from_iso(document["until"])}
     activity = {name: value for name, value in document.items() if value is not None}
     return {"node": document["node"], "activity": {**activity, **times}}

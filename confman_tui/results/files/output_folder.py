@@ -1,7 +1,5 @@
-"""Writes files so that a full disk, a read-only folder or a kill leaves earlier results intact.
-
-A file is written under a temporary name, and renamed only when it is complete and on the disk.
-"""
+"""Writes files so that a full disk, a read-only folder or a kill leaves earlier results intact: each file gets a
+temporary name until it is complete and fsynced."""
 
 from __future__ import annotations
 
@@ -52,10 +50,8 @@ def path_of(directory: Path, tier: str, scenario: str, kind: str) -> Path:
 
 
 def check_writable(directory: Path) -> None:
-    """Create the folder if needed, test it, and remove leftovers of killed runs. Raises ResultsError.
-
-    The test is a real write, since permissions don't show root's rights, read-only mounts or quotas.
-    """
+    """Create the folder, remove leftovers of killed runs, and try a real write, since permissions don't show root's
+    rights, read-only mounts or quotas. Raises ResultsError."""
     try:
         if directory.exists() and not directory.is_dir():
             raise ResultsError(f"--output-dir: {directory} is a file; it must be a folder")
@@ -161,10 +157,8 @@ def scratch_folder(directory: Path) -> Path:
 
 
 def publish(files: Mapping[Path, Path]) -> tuple[Path, ...]:
-    """Copy each existing file atomically to its target, and return the targets. Raises ResultsError at the first error.
-
-    Hard links would let stock Locust's ``--csv``, or an editor, change the saved run.
-    """
+    """Copy each existing file atomically to its target and return the targets. Raises ResultsError at the first error.
+    (Hard links would let stock Locust's ``--csv``, or an editor, change the saved run.)"""
     placed = []
     for file, target in files.items():
         copy = partial_of(target)

@@ -21,7 +21,6 @@ def recovery_document(returned: NodeRecovery, first: float | None = None) -> dic
 
 
 def recovery_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """Invert `recovery_document`, without checking types."""
     return {**document, "at": from_iso(document["at"])}
 
 

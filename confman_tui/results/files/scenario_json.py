@@ -1,7 +1,5 @@
-"""Converts a scenario's result to a JSON document and back.
-
-Keys are the model's field names, but times are ISO texts, derived metrics are added, and the outcome is flattened.
-"""
+"""Converts a scenario's result to JSON and back. Keys are the model's field names, but times are ISO texts, derived
+metrics are added, and the outcome is flattened."""
 
 from __future__ import annotations
 
@@ -184,8 +182,7 @@ def _node_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _open_loop(result: ScenarioResult) -> dict[str, Any]:
-    """Serialize the open-loop fields. ``uncorrected`` latencies count from the actual send time, not the scheduled
-    one."""
+    """Serialize the open-loop fields. ``uncorrected`` latencies count from the actual, not scheduled, send time."""
     outcome = result.outcome
     uncorrected = to_json(outcome.uncorrected)
     if uncorrected is not None:
@@ -290,7 +287,6 @@ def result_from(document: Mapping[str, Any]) -> ScenarioResult:
 
 
 def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """Invert `scenario_document`, without checking types."""
     if document["failures"] > document["requests"]:
         raise ValueError("more failures than requests")
     histograms = document.get("histograms", {})
@@ -325,7 +321,7 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     for last in document.get("repeats", ())[-1:]:  # the document itself has the worst stall of all
         outcome |= {name: last[name] for name in ("client_stall_s", "stalled_users") if name in last}
     scenario = document.get("scenario", "")
-    # early versions kept these only as settings of the whole program
+    # early versions saved these only as settings of the whole program
     settings = document.get("settings", {})
     strict = {"strict": settings.get("strict", False), "strict_reads": settings.get("check_reads") == "strict"}
     return {

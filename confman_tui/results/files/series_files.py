@@ -1,4 +1,4 @@
-"""Writes and reads the JSON and CSV files of a series, sweep or capacity search."""
+"""Writes and reads the JSON and CSV files of a series, sweep or capacity search. File errors raise ResultsError."""
 
 from __future__ import annotations
 
@@ -99,8 +99,7 @@ def _slopes(series: RunSeries) -> dict[str, Any]:
 def save_series(
     series: RunSeries, settings: Settings, cluster: Mapping[str, Any], directory: Path | None = None
 ) -> RunSeries:
-    """Write the CSV and JSON (by default to ``--output-dir``) and add them to the series' files. Raises
-    ResultsError."""
+    """Write the CSV and JSON (by default to ``--output-dir``) and return the series with their paths added."""
     stem = "sweep" if series.kind is SeriesKind.ENTRIES else f"{series.scenarios[0]}_{series.kind}"
     directory = directory or settings.output_dir
     table, whole = (directory / f"{series.tier}-{stem}.{kind}" for kind in ("csv", "json"))
@@ -116,7 +115,6 @@ def save_series(
 
 
 def read_series(path: Path) -> RunSeries:
-    """Read a file of `save_series`, without histograms. Raises ResultsError."""
     try:
         document = read_json(path, "series")
         points = [

@@ -28,8 +28,7 @@ def json_document(
     problems: Sequence[str] = (),
     series: Sequence[Mapping[str, Any]] = (),
 ) -> dict[str, Any]:
-    """Build the ``--json`` document. ``tier`` is None for mixed tiers; empty ``problems`` and ``series`` are
-    omitted."""
+    """Build the ``--json`` document, omitting empty ``problems`` and ``series``. ``tier`` is None for mixed tiers."""
     document: dict[str, Any] = {
         "version": __version__,
         "cluster": cluster_document(cluster),
@@ -74,10 +73,8 @@ def _redact(hide: Callable[[str], str], value: Any) -> Any:
 def save_result(
     result: ScenarioResult, settings: Settings, cluster: Mapping[str, Any], directory: Path | None = None
 ) -> ScenarioResult:
-    """Write the summary and CSVs (by default to ``--output-dir``) and add them to the result's files.
-
-    Raises ResultsError, leaving earlier files intact.
-    """
+    """Write the summary and CSVs (by default to ``--output-dir``) and return the result with their paths added. Raises
+    ResultsError, leaving earlier files intact."""
     directory = directory or settings.output_dir
     elections = write_elections(directory, result.tier, result.name, result.elections)
     returns = write_recoveries(directory, result.tier, result.name, result.returns)

@@ -52,10 +52,8 @@ def _columns(nodes: Sequence[str]) -> list[str]:
 
 
 class TimelineWriter:
-    """Appends flushed rows to ``<name>.part``, which `close` renames.
-
-    A write error must not fail the run: later rows are dropped, and `trouble` has the reason.
-    """
+    """Appends flushed rows to ``<name>.part``, which `close` renames. A write error must not fail the run: later rows
+    are dropped, and `trouble` has the reason."""
 
     def __init__(self, path: Path, nodes: Sequence[str]) -> None:
         self.path = path
@@ -155,7 +153,6 @@ class TimelineWriter:
         return self.path
 
     def discard(self) -> None:
-        """Drop the file of a run that never began. The earlier file stays."""
         self._drop()
 
 

@@ -40,7 +40,7 @@ class TimelineRow(SecondsBucket):
     term: int | None
     without_writes: bool
     marks: tuple[str, ...]
-    """Faults, elections and the like, in words."""
+    """A text for each fault, election or other incident in this second."""
     warmup: bool
     rate: float | None
     """The target rate in requests per second; None in a closed loop."""
@@ -76,7 +76,6 @@ class Timeline:
 
     rows: tuple[TimelineRow, ...] = ()
     skipped: int = 0
-    """Rows that could not be read."""
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -84,8 +83,7 @@ class Timeline:
 
 
 def read_timeline(path: Path, end: float | None = None) -> Timeline:
-    """Read a timeline file. ``end`` (epoch seconds) ends the last row, which otherwise lasts 1 s. Raises
-    ResultsError."""
+    """Read a timeline, whose last row ends at ``end`` (epoch seconds) or lasts 1 s. Raises ResultsError."""
     try:
         if path.stat().st_size > _MAX_FILE_BYTES:
             raise ResultsError(f"{path} is larger than any timeline of confman-tui")

@@ -1,4 +1,4 @@
-"""A graph as plain values: lines, marks and axes, without a size. Renderers choose ticks and points by their room."""
+"""A graph as plain values: lines, marks and axes, without a size. Renderers choose ticks and points to fit."""
 
 from __future__ import annotations
 
@@ -58,8 +58,7 @@ class Axis:
         return min(max(place, 0.0), 1.0)
 
     def ticks(self, max_ticks: int, *, horizontal: bool = False) -> list[tuple[float, str]]:
-        """Return (value, label) of the fixed ticks, or of up to ``max_ticks`` + 1 round ones; horizontal labels get a
-        unit."""
+        """Return the fixed (value, label) ticks or up to ``max_ticks`` + 1 round ones; ``horizontal`` adds a unit."""
         if self.fixed_ticks:
             return list(self.fixed_ticks)
         label = milliseconds_label if self.unit is AxisUnit.MILLISECONDS else rate_label
@@ -84,11 +83,11 @@ class Line:
     points: Sequence[Point | None]
     """In order of x; None: a gap."""
     kind: Literal["line", "area", "dots", "ranges", "bars"] = "line"
-    """``ranges`` are pairs of points above one another, ``bars`` pairs of opposite corners."""
+    """``ranges`` use pairs of points with the same x, ``bars`` pairs of opposite corners."""
     floor: Sequence[Point] = ()
     """The lower edge of an area; empty: the axis."""
     tips: Sequence[str] = ()
-    """A text for each point, or for each pair of them."""
+    """A tooltip for each point or pair of points."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,8 +104,6 @@ class Mark:
 
 @dataclass(frozen=True, slots=True)
 class Graph:
-    """A graph with its title and caption."""
-
     title: str
     about: str
     """The caption, which explains the units and what a point means."""

@@ -39,7 +39,6 @@ def percentile_graph(runs: Sequence[Latencies]) -> Graph | None:
 
 
 def _curve(run: Latencies, x: Axis, y: Axis) -> list[Point]:
-    """Return a step curve with one step per histogram bucket."""
     points: list[Point] = []
     last = (-1.0, -1.0)
     start, total = 0, run.total
@@ -72,7 +71,7 @@ def histogram_graph(runs: Sequence[Latencies], bins: int = 60) -> Graph | None:
         tips = []
         for low, high, share in zip(edges, edges[1:], shares, strict=False):
             if share:
-                # runs stand beside one another within a range
+                # the runs' bars are side by side within a bin
                 left, right = (low * (high / low) ** ((place + side) / len(runs)) for side in (0, 1))
                 corners += [(left, 0.0), (right, share)]
                 tips.append(f"{run.name}: {three_digits(share)} % took {three_digits(low)} to {three_digits(high)} ms")

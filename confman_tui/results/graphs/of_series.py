@@ -63,7 +63,6 @@ def _latency_by_key_count(series: RunSeries, name: str) -> Graph | None:
 
 
 def value_label(kind: SeriesKind, value: int) -> str:
-    """Return a step's axis label, such as ``50``, ``10k`` or ``100KB``."""
     if kind is SeriesKind.PAYLOAD:
         return step_value_text(kind, value).replace(" ", "")
     return f"{value / 1000:.1f}".removesuffix(".0") + "k" if value >= 1000 else str(value)
@@ -99,7 +98,6 @@ def _y_limit(lines: Sequence[Line]) -> float:
 
 
 def _lines(series: RunSeries, name: str, measures: Sequence[tuple[str, str]]) -> tuple[Line, ...]:
-    """Return each metric's medians, and the confidence intervals of repeated steps."""
     found: list[Line] = []
     for role, measure in measures:
         points: list[Point] = []

@@ -72,7 +72,6 @@ def latency_lines(seconds: Sequence[Seconds], origin: float) -> list[Line]:
 def failure_lines(
     seconds: Sequence[_S], origin: float, rates: Callable[[_S], Mapping[Cause, float]]
 ) -> dict[Cause, Line]:
-    """Return failed requests per second as stacked bars, for each cause that occurred."""
     bars: dict[Cause, list[Point]] = {cause: [] for cause in Cause}
     for one in seconds:
         below, failed = 0.0, rates(one)

@@ -74,7 +74,7 @@ def time_chart_data(
     origin, end = (rows[0].at, rows[-1].end) if rows else (account.watched.began, roles.known_until)
     if origin is None or end is None or end <= origin:
         return None
-    # a repeated run's result has those of the earlier ones, too
+    # a repeated run's result also has the incidents of earlier repeats
     since = origin - _BEFORE_S
     gaps = tuple(_downtime_span(outage, origin, end, account.member_name) for outage in outages if outage.start > since)
     writes = [Lane("writes", gaps)] if any(row.writes_ok for row in rows) or gaps else []
@@ -127,5 +127,4 @@ def _downtime_span(outage: Outage, origin: float, end: float, name: NodeNamer) -
 
 
 def node_class(name: str, nodes: Sequence[str]) -> str:
-    """Return the CSS class of a node's colour."""
     return f"node-{nodes.index(name)}" if name in nodes else "node-other"

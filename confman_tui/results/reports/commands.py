@@ -57,7 +57,7 @@ def run_report(settings: Settings) -> tuple[str, int]:
 
 
 def _names_two_sides(store: RunStore, words: Sequence[str]) -> bool:
-    """Return whether the words are two labels or ``A..B``, as opposed to a path such as ``../run``."""
+    """Return whether the arguments are two labels or ``A..B``, as opposed to a path such as ``../run``."""
     if len(words) == 2:
         return all(map(store.labelled, words))
     return len(words) == 1 and SIDE_SEPARATOR in words[0] and not os.path.isdir(words[0])  # noqa: PTH112 (Path raises for a long name)

@@ -30,7 +30,6 @@ class ComparisonReport:
     verdict: str
     tone: Tone
     summaries: tuple[str, ...]
-    """One sentence for each comparison."""
     warnings: tuple[str, ...]
     parts: tuple[tuple[Table, Table, RunComparison], ...]
     """What differed (empty if it is the same as in the previous part), the metrics, and the data for graphs."""

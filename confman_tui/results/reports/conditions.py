@@ -118,7 +118,6 @@ def _machine_table(data: RunData) -> Table:
 
 
 def warnings_of(data: RunData) -> list[str]:
-    """Return the problems that make the results much less reliable."""
     found = list(data.problems)
     if not data.complete:
         found.append("The run was cut off: these are the results saved until then.")

@@ -34,7 +34,7 @@ class SvgChart:
     title: str
     about: str
     legend: tuple[tuple[str, str], ...]
-    """(colour, word) of each series."""
+    """(colour, label) of each series."""
     svg: Markup
 
 

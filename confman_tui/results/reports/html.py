@@ -1,8 +1,5 @@
-"""Renders a report as one self-contained HTML page.
-
-jinja2 and `svg.tag` escape all texts. In addition, a Content Security Policy with hashes of the inline style and script
-allows nothing else to run or be fetched.
-"""
+"""Renders a report as one self-contained HTML page. jinja2 and `svg.tag` escape all texts, and a Content Security
+Policy with hashes of the inline style and script allows nothing else to run or be fetched."""
 
 from __future__ import annotations
 
@@ -55,7 +52,6 @@ class Page:
 
 
 def html(reports: Sequence[RunReport], compared: ComparisonReport | None = None) -> str:
-    """Render the runs' reports and, if given, their comparison as one page."""
     pages = [_page(report, f"run-{number}") for number, report in enumerate(reports, 1)]
     style, script = _file("report.css"), _file("report.js")
     names = " and ".join(dict.fromkeys(report.name for report in reports)) or (compared and compared.title)
@@ -124,7 +120,6 @@ def _latency_charts(runs: Sequence[Latencies]) -> tuple[SvgChart, ...]:
 
 
 def _latencies(report: RunReport) -> list[Latencies]:
-    """Return read and write latencies if both exist, else all requests; an open loop adds the uncorrected ones."""
     if report.result is None:
         return []
     outcome = report.result.outcome

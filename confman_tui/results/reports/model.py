@@ -33,15 +33,14 @@ class RunData:
     run_timeline: RunTimeline = field(default_factory=RunTimeline)
     """Built from the recorded events; empty if they can't be read."""
     document: Mapping[str, Any] = field(default_factory=dict)
-    """How it was measured: ``settings``, ``machine``, ``versions``, ``cluster``."""
+    """How the run was measured: ``settings``, ``machine``, ``versions``, ``cluster``."""
     started: float | None = None
     """In seconds since the epoch, for runs without a result."""
     problems: tuple[str, ...] = ()
-    """A sentence for each file that could not be read."""
     monitoring_headline: str = ""
-    """Only for a run of ``confman-tui watch``."""
+    """The summary line of a ``confman-tui watch`` run; empty for other runs."""
     saved_verdict: Verdict = ABORTED
-    """Used if the run has no result."""
+    """The verdict to show if the run has no result."""
 
     @property
     def ended(self) -> ScenarioResult | DrillEnded | RunSeries | None:

@@ -62,7 +62,6 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
 
 
 def _environment(run: StoredRun) -> dict[str, Any]:
-    """Return settings, versions, machine and cluster from the summary, or else from the manifest."""
     known = _from_manifest(run.manifest)
     for kind in ("summary.json", *_SERIES_FILES):
         document = run.document(kind)

@@ -1,7 +1,5 @@
-"""Writes SVG: elements with escaped texts, and the colours of what they show.
-
-All looks are attributes: where a policy forbids the page's style sheet, as Jenkins' does, graphs must stay readable.
-"""
+"""Builds SVG elements with escaped texts, and picks their colours. All styling is in attributes, so that graphs stay
+readable where a policy forbids the page's style sheet, as Jenkins' does."""
 
 from __future__ import annotations
 
@@ -50,10 +48,8 @@ def colour(role: str) -> str:
 
 
 def tag(name: str, *children: str, **attributes: str | float | None) -> Markup:
-    """Build an element, escaping all text that is not Markup and omitting attributes that are None.
-
-    ``class_`` becomes ``class``, and other underscores in names become hyphens.
-    """
+    """Build an element, escaping text that is not Markup and omitting None attributes. In attribute names, a trailing
+    underscore is dropped and others become hyphens."""
     written = "".join(
         f' {key.removesuffix("_").replace("_", "-")}="{escape(value if isinstance(value, str) else number(value))}"'
         for key, value in attributes.items()

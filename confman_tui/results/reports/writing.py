@@ -22,7 +22,6 @@ from confman_tui.results.store.run_store import RunStore, StoredRun
 HTML, MARKDOWN, JUNIT = "html", "markdown", "junit"
 FILE_NAMES = {HTML: "report.html", MARKDOWN: "report.md", JUNIT: "report.xml"}
 STEP_SUMMARY = "GITHUB_STEP_SUMMARY"
-"""The environment variable with the path of GitHub's job summary."""
 
 
 def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False) -> str:
@@ -38,7 +37,6 @@ def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyw
 
 
 def comparison_page(comparisons: Sequence[RunComparison], problems: Sequence[str] = (), format: str = HTML) -> str:
-    """Return a report of the comparisons alone, as HTML or Markdown."""
     return _rendered([], comparison_report(comparisons, problems), format)
 
 
@@ -53,10 +51,8 @@ def _rendered(reports: Sequence[RunReport], compared: ComparisonReport | None, f
 
 
 def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = False) -> ComparisonReport | None:
-    """Compare the first run with each other one; None if there is only one side.
-
-    Runs with the same label (if labels differ) or from the same ``--repeat`` form one side.
-    """
+    """Compare the first side with each other side; None if there is only one. Runs with the same label (if labels
+    differ) or from the same ``--repeat`` form a side."""
     by_label = len({run.manifest.label for run in runs}) > 1
     sides: dict[str, list[StoredRun]] = {}
     for run in runs:
@@ -108,8 +104,7 @@ def append_summary(text: str, environ: Mapping[str, str]) -> Path | None:
 def write_reports_for_own_runs(
     output_dir: Path, formats: Sequence[str], began: float, environ: Mapping[str, str]
 ) -> Iterator[str]:
-    """Write reports on this process's runs since ``began`` (epoch seconds), yielding a line each. Raises
-    ResultsError."""
+    """Report on this process's runs since ``began`` (epoch seconds), yielding a line each. Raises ResultsError."""
     store = RunStore(output_dir)
     for manifest in _own_runs(store.runs(since=began)):
         run = StoredRun(manifest, store.folder / manifest.id)

@@ -30,9 +30,7 @@ def knee_of_growth(users: Sequence[float], rates: Sequence[float]) -> int | None
 
 def knee_of_decline(sizes: Sequence[float], rates: Sequence[float]) -> int | None:
     """Return the index of the largest size before throughput falls; None if it never falls or falls from the start.
-
-    This is `knee_of_growth` for a falling curve over log sizes. ``sizes`` must be positive and ascending.
-    """
+    This is `knee_of_growth` over log sizes, which must be positive and ascending."""
     if len(sizes) < MIN_KNEE_POINTS or max(rates) <= 0:
         return None
     span = math.log(sizes[-1] / sizes[0])
@@ -53,8 +51,6 @@ def _knee_index(above: Sequence[float]) -> int | None:
 
 @dataclass(frozen=True, slots=True)
 class LinearFit:
-    """A straight line through measurements."""
-
     slope: float
     intercept: float
     r_squared: float

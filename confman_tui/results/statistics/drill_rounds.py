@@ -63,7 +63,6 @@ def drill_metric_texts(rounds: Sequence[DrillRound]) -> list[str]:
 
 
 def drill_metrics(rounds: Sequence[DrillRound]) -> list[HeadlineMetric]:
-    """Return how far a drill got and, if a round was checked, its write downtime."""
     total, gaps = rounds[0].total if rounds else 0, downtimes(rounds)
     if any(round_.rolling for round_ in rounds):
         count, took_s = restart_progress(rounds)
@@ -90,7 +89,6 @@ def distribution(values: Sequence[float]) -> dict[str, float | None]:
 
 
 def distributions(rounds: Sequence[DrillRound]) -> dict[str, dict[str, float | None]]:
-    """Return the distribution of each metric over the checked rounds."""
     judged = [round_metrics(round_) for round_ in rounds if round_.judged]
     names = (*ROUND_MEASURES, *(f"back_{name}" for name in RECOVERY_STEPS))
     return {name: distribution([value for row in judged if (value := row[name]) is not None]) for name in names}

@@ -44,7 +44,6 @@ class MetricSamples:
     """The smallest difference that matters: a share (0.05 is 5 %) or, if not ``relative``, in the values' unit."""
     relative: bool = True
     weight: float = 1.0
-    """Multiplies the metric's t statistic."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +56,7 @@ class _Scaled:
     """How many runs of each group have a value; None: all have."""
     count: int
     squares: float
-    """The sum of their squares; 0: all are equal, or there are too few."""
+    """The sum of the squared values; 0 if all are equal or there are too few."""
     min_change: float
     weight: float
     is_log: bool
@@ -100,11 +99,8 @@ def adjusted_p_values(metrics: Sequence[MetricSamples], old: int) -> list[float]
 
 
 def _grouped(runs: int, old: int) -> tuple[list[tuple[int, ...]], ...]:
-    """Return each side's run indexes in groups that are permuted together, the smaller side first.
-
-    Groups are single runs up to about 200 runs a side. Beyond that, equal random groups keep the test exact and fast;
-    leftover runs (under 1 %) are dropped.
-    """
+    """Return each side's run indexes in groups that are permuted together, the smaller side first. From about 200 runs
+    a side, equal random groups replace single runs to keep the test exact and fast; under 1 % are dropped."""
     sides = sorted((range(old), range(old, runs)), key=len)
     size = max(1, len(sides[0]) // _TARGET_GROUPS_PER_SIDE)
     draw = Random(f"{runs} {old}")
@@ -188,10 +184,8 @@ def _statistics(metrics: Sequence[_Scaled], take: _Selector, old: int) -> list[f
 
 
 def _prior_variance(metrics: Sequence[_Scaled], variances: Sequence[float]) -> tuple[float, float]:
-    """Return (degrees of freedom, variance) of Smyth's prior, estimated from the moments of log s².
-
-    Infinite degrees mean that the variances differ only by chance, 0 that they have nothing in common.
-    """
+    """Estimate (degrees of freedom, variance) of Smyth's prior from the moments of log s². Infinite degrees mean that
+    the variances differ only by chance, 0 that they have nothing in common."""
     known = [
         (math.log(variance), metric.degrees_of_freedom / 2)
         for metric, variance in zip(metrics, variances, strict=True)

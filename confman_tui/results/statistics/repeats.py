@@ -47,7 +47,6 @@ def repetition_of(result: ScenarioResult, number: int = 1) -> Repetition:
 
 
 def runs_of(result: ScenarioResult) -> tuple[Repetition, ...]:
-    """Return the result's repeats, or its single run."""
     return result.repeats or (repetition_of(result),)
 
 
@@ -120,7 +119,6 @@ def values_of(result: ScenarioResult, measure: str) -> list[float]:
 
 
 def spreads(result: ScenarioResult) -> dict[str, Spread]:
-    """Return each metric's spread over the repeats; empty for a single run."""
     if len(result.repeats) < 2:
         return {}
     values = {measure: values_of(result, measure) for measure in MEASURES}

@@ -53,7 +53,6 @@ def t_tails(t: float, freedom: float) -> float:
 
 
 def t_probability(t: float, freedom: float) -> float:
-    """Return the probability that Student's t lies within ±t."""
     return 1 - t_tails(t, freedom)
 
 
@@ -105,10 +104,8 @@ def t_quantile(freedom: float, confidence: float = CONFIDENCE) -> float:
 
 
 def error_of_means(old: Sequence[float], new: Sequence[float]) -> MeanError | None:
-    """Return Welch's standard error (Biometrika 34, 1947); None if a side is empty or both have a single value.
-
-    A single value on one side is assumed to have the other side's variance.
-    """
+    """Return Welch's standard error (Biometrika 34, 1947); None if a side is empty or both have a single value. A
+    single value on one side is assumed to have the other side's variance."""
     sides = [(variance(values) / len(values), len(values)) for values in (old, new) if len(values) > 1]
     if not sides or not old or not new:
         return None
@@ -138,10 +135,8 @@ def welch(old: Sequence[float], new: Sequence[float], confidence: float = CONFID
 
 
 def mann_whitney(old: Sequence[float], new: Sequence[float], confidence: float = CONFIDENCE) -> Shift:
-    """Return the Hodges-Lehmann shift with Mann-Whitney's two-sided p. Raises ValueError if a side is empty.
-
-    The interval covers at least ``confidence`` (Hollander and Wolfe, "Nonparametric Statistical Methods", 4.3).
-    """
+    """Return the Hodges-Lehmann shift with Mann-Whitney's two-sided p and an interval of at least ``confidence``
+    (Hollander and Wolfe, "Nonparametric Statistical Methods", 4.3). Raises ValueError if a side is empty."""
     if not old or not new:
         raise ValueError("at least one value on each side")
     differences = _Differences(old, new)
@@ -185,8 +180,7 @@ class _Differences:
 
 
 def rank_sum_p(old: Sequence[float], new: Sequence[float]) -> float:
-    """Return Mann-Whitney's two-sided p: exact, with ties, up to 50 values, else normal with tie and continuity
-    correction."""
+    """Return Mann-Whitney's two-sided p: exact up to 50 values, else normal with tie and continuity correction."""
     count, other = len(old), len(new)
     ranks = _double_ranks([*old, *new])
     found = sum(ranks[:count])
@@ -217,10 +211,8 @@ def _double_ranks(values: Sequence[float]) -> list[int]:
 
 @lru_cache(maxsize=512)
 def _rank_sums(ranks: tuple[int, ...], chosen: int) -> tuple[list[int], list[int]]:
-    """Return the possible sums of ``chosen`` ranks, ascending, and their cumulative counts.
-
-    The counts are polynomial coefficients, packed as the digits of one large integer.
-    """
+    """Return the possible sums of ``chosen`` ranks, ascending, and their cumulative counts, which are computed as
+    polynomial coefficients packed into one large integer."""
     width = math.comb(len(ranks), chosen).bit_length() + 1
     counts = [1] + [0] * chosen
     for rank in ranks:

@@ -31,10 +31,8 @@ _RUN_ID = "run_id"
 
 
 def migrate_early_results(output_dir: Path) -> Iterator[str]:
-    """Copy each 0.1.0 result into ``runs/``, yielding a sentence per failure.
-
-    The original file stays and gets the run's ID, so that a run that is removed later does not come back.
-    """
+    """Copy each 0.1.0 result into ``runs/``, yielding a sentence per failure. The original file stays and gets the
+    run's ID, so that a run that is removed later does not come back."""
     for path in sorted(output_dir.glob("[!.]*.json")):
         if not path.name.endswith(("_summary.json", *_SERIES)):
             continue
@@ -119,7 +117,6 @@ def _series_manifest(series: RunSeries) -> Manifest:
 
 
 def _upgraded_drill(path: Path, load: ScenarioResult) -> DrillEnded:
-    """Complete the rounds in a 0.1.0 drill file with the elections of the drill's load."""
     document = read_json(path, "drill")
     for row in document["rounds"]:
         found = [one for one in load.elections if one.fault is not None and one.term_before == row["term_before"]]

@@ -15,10 +15,8 @@ SERIES_KINDS = ("series", "sweep")
 
 
 def folded_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
-    """Return the steps that a list shows only when their series is opened, in order, by the series' id.
-
-    A failed step keeps its own row unless the series says that it failed, which an aborted one does not.
-    """
+    """Return, by series ID, the steps that a list hides until the series is opened. A failed step keeps its own row
+    unless the series is failed too, which an aborted series is not."""
     by_id = {run.id: run for run in runs}
     folded: dict[str, list[Manifest]] = {}
     for run in sorted(by_id.values(), key=lambda one: (one.started, one.id)):
@@ -62,7 +60,6 @@ class Families:
                 self._steps[one.parent].append(one)
 
     def repeats(self, run: Manifest) -> list[Manifest]:
-        """Return the run and its repeats (``--repeat``), in order."""
         return sorted(self._repeats.get(run.group, [run]), key=lambda one: one.repeat)
 
     def steps(self, run: Manifest) -> list[Manifest]:

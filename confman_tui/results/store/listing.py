@@ -54,7 +54,6 @@ def list_runs(store: RunStore, settings: Settings) -> str:
 
 
 def _list_lines(runs: Sequence[Manifest]) -> list[str]:
-    """Return a row per run, with a series and its steps folded into one row."""
     folded = folded_steps(runs)
     hidden = {step.id for steps in folded.values() for step in steps}
     rows = [run for run in runs if run.id not in hidden]
@@ -83,7 +82,6 @@ def _row(run: Manifest) -> tuple[str, ...]:
 
 
 def state_of(run: Manifest) -> str:
-    """Return a text such as ``passed``, ``failed: writes lost`` or ``in progress``."""
     figures = run.figures
     if figures.state == State.OVER_LIMIT:
         return figures.state

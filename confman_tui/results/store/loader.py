@@ -27,7 +27,6 @@ class OpenedRun:
     drill: DrillEnded | None = None
     series: RunSeries | None = None
     problems: tuple[str, ...] = ()
-    """What could not be read so far, one sentence each."""
 
     def read(self, part: Callable[[], _T], default: _T) -> _T:
         """Return what ``part`` reads; if that fails, add the error to `problems` and return ``default``."""
@@ -64,7 +63,6 @@ class OpenedRun:
 
 
 def open_run(stored: StoredRun) -> OpenedRun:
-    """Read the result, drill and series of a saved run."""
     run = OpenedRun(stored)
     run.result, run.drill = run.read(stored.result, None), run.read(stored.drill, None)
     run.series = run.read(stored.series, None)

@@ -40,7 +40,6 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
     cores: int | None = None
     """The cores that this program may use."""
     model: str = ""
-    """The processor model."""
     memory_bytes: int | None = None
     kernel: str = ""
     """The operating system and its release."""
@@ -61,7 +60,6 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
     heartbeat_ms: int | None = None
     """The demo cluster's heartbeat interval; None on any other."""
     rtt_ms: int = 0
-    """The round-trip time added between the demo cluster's nodes."""
     relay: bool = False
     """Whether the Raft traffic of the demo's etcd went through the relay."""
     server_version: str = ""
@@ -95,12 +93,12 @@ class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
     lost: int | None = None
     """Acknowledged writes that were lost; None if nothing was read back."""
     verdict: str = ""
-    """The most important reason in a few words; ``ok`` if the run passed."""
+    """The short form of the most important reason; ``ok`` if the run passed."""
     state: str = ""
     """``passed``, ``failed``, ``marked`` or ``not judged`` (`confman_tui.results.verdict`); empty until the end."""
     exit_code: int | None = None
     reasons: tuple[str, ...] = ()
-    """All reasons, each in a few words, most severe first."""
+    """The short forms of all reasons, most severe first."""
 
 
 class Manifest(msgspec.Struct, frozen=True, kw_only=True):
@@ -131,12 +129,12 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     protocol: str = "http"
     payload_kind: str | None = None
     reads: str | None = None
-    """How reads were spread over the nodes (``--reads``); None: it only writes."""
+    """How reads were spread over the nodes (``--reads``); None if the run only writes."""
     writes: str | None = None
     """How writes were routed (``--writes``); None for a read-only run or an early version."""
     routing: str = "healthy"
     keepalive_s: float | None = None
-    """None with the default routing, which has none."""
+    """``--keepalive`` in seconds; None with the default routing, which has no keepalive."""
     warmup_s: float = 0.0
     workers: int = 0
     """Number of worker processes; 0: the program itself made the load."""
@@ -147,22 +145,21 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     faults: str = ""
     """The fault schedule in the form of ``--faults``; empty if there was none."""
     objective: str = ""
-    """What a capacity search demanded, in words; empty for any other run."""
+    """The requirement of a capacity search, as text; empty for any other run."""
     watch: MonitoringInfo | None = None
     versions: dict[str, str] = {}
-    """Versions of the program and of packages that may affect the results."""
     machine: Machine = Machine()
     cluster: ClusterInfo = ClusterInfo()
     git_commit: str = ""
     """Commit of the folder in which the program was started; empty if that is not in a repository."""
     git_branch: str = ""
     parent: str = ""
-    """Id of the series or sweep that it is a step of."""
+    """ID of the series or sweep that the run is a step of."""
     repeat: int = 1
-    """Its number among the repeated runs (``--repeat``), from 1."""
+    """The run's number among the repeats (``--repeat``), from 1."""
     repeats: int = 1
     group: str = ""
-    """Id of the first of the repeated runs; empty where it ran once."""
+    """ID of the first repeat; empty if the scenario ran once."""
     writer_pid: int | None = None
     writer_started: float | None = None
     """The start time of the writing process, to detect a reused PID."""

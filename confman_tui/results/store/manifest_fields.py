@@ -11,7 +11,6 @@ from confman_tui.results.verdict import Verdict, short_reason, verdict_of
 
 
 def outcome_fields(ended: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
-    """Return the fields of `ManifestMetrics` that hold the result's verdict."""
     return verdict_fields(verdict_of(ended))
 
 

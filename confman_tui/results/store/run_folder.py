@@ -55,11 +55,9 @@ class RunFolder:
 
     @property
     def removed(self) -> bool:
-        """Whether the user has removed the run in the meantime."""
         return not self.path.exists()
 
     def discard(self) -> None:
-        """Remove the folder of a run that never began."""
         shutil.rmtree(self.path, ignore_errors=True)
 
 

@@ -35,7 +35,7 @@ _MAX_CANDIDATES_SHOWN = 5
 
 @dataclass(frozen=True, slots=True)
 class StoredRun:
-    """A saved run, whose files are read on demand. Reading a damaged file raises ResultsError."""
+    """A saved run, whose files are read on demand. A damaged file raises ResultsError; an absent result is None."""
 
     manifest: Manifest
     folder: Path
@@ -65,12 +65,10 @@ class StoredRun:
         return None if path is None else replace(read_summary(path)[0], is_trial=is_trial)
 
     def drill(self) -> DrillEnded | None:
-        """Read the drill; None for other or incomplete runs."""
         path = self.path_or_none("drill.json") if self.manifest.kind == "drill" else None
         return None if path is None else read_drill(path)
 
     def series(self) -> RunSeries | None:
-        """Read the series or sweep; None for other or incomplete runs."""
         if self.manifest.kind not in SERIES_KINDS:
             return None
         for kind in (ending[1:] for ending in SERIES_SUFFIXES):
@@ -96,10 +94,8 @@ class StoredRun:
 
 
 def read_manifest_with_verdict(folder: Path) -> Manifest:
-    """Read a manifest, correcting the verdicts of older releases. Raises ResultsError.
-
-    Early versions saved no state; up to 0.3.0, over-limit trials and runs stopped in warm-up were saved as failed.
-    """
+    """Read a manifest, correcting old verdicts: early versions saved no state, and up to 0.3.0, over-limit trials and
+    runs stopped in warm-up were saved as failed. Raises ResultsError."""
     manifest = read_manifest(folder)
     figures = manifest.figures
     overloaded = figures.state == State.FAILED and figures.exit_code in OVERLOAD_CODES
@@ -142,10 +138,8 @@ class RunStore:
     def runs(
         self, scenario: str | Sequence[str] | None = None, since: float | None = None, label: str | None = None
     ) -> tuple[Manifest, ...]:
-        """Return the matching runs, newest first. Raises ResultsError if the output folder can't be read.
-
-        ``scenario`` matches names with or without the user count; ``since`` is in seconds since the epoch.
-        """
+        """Return the matching runs, newest first. ``scenario`` may lack the user count; ``since`` is in epoch seconds.
+        Raises ResultsError if the output folder can't be read."""
         names = (scenario,) if isinstance(scenario, str) else tuple(scenario or ())
         fitting = [
             one
@@ -169,10 +163,7 @@ class RunStore:
         return manifests
 
     def find(self, text: str) -> StoredRun:
-        """Find a run by directory, by a unique part of its ID, or as ``latest``. Raises UsageError.
-
-        If the latest run is a step, its series is returned.
-        """
+        """Find a run by directory, unique part of its ID, or ``latest`` (for a step: its series). Raises UsageError."""
         return _in_directory(text) or self._find_among(self.runs(), text)
 
     def _find_among(self, runs: Sequence[Manifest], text: str) -> StoredRun:
@@ -204,7 +195,6 @@ class RunStore:
         )
 
     def repeats(self, run: StoredRun) -> tuple[StoredRun, ...]:
-        """Return the run and its repeats (``--repeat``), in order."""
         return run.siblings(families_in(run.folder.parent).repeats(run.manifest)) if run.manifest.group else (run,)
 
     def steps(self, run: StoredRun) -> tuple[StoredRun, ...]:
@@ -220,7 +210,6 @@ class RunStore:
         write_manifest(run.folder, msgspec.structs.replace(read_manifest(run.folder), label=text))
 
     def remove(self, ids: Iterable[str]) -> tuple[str, ...]:
-        """Delete the runs that `select_for_removal` gives, and return their IDs."""
         return remove_runs(self.select_for_removal(ids))
 
     def select_for_removal(self, ids: Iterable[str]) -> tuple[StoredRun, ...]:
@@ -311,7 +300,7 @@ def _start_order(one: Manifest) -> tuple[float, str]:
 
 
 def remove_runs(runs: Sequence[StoredRun]) -> tuple[str, ...]:
-    """Delete the folders of these runs and return their ids; raises ResultsError at the first that stays."""
+    """Delete the runs' folders and return their IDs. Raises ResultsError at the first failure."""
     for run in runs:
         _remove(run.folder)
     return tuple(run.id for run in runs)
@@ -327,7 +316,6 @@ def _remove(folder: Path) -> None:
 
 
 def is_in_progress(run: Manifest) -> bool:
-    """Return whether the process that writes the run is still alive."""
     if run.complete or run.writer_pid is None:
         return False
     try:

@@ -22,7 +22,7 @@ from confman_tui.settings import Settings
 
 @dataclass(slots=True)
 class ResultWriter:
-    """Writes the results of one run or series, again if they change. An error in one folder does not stop the other."""
+    """Writes, and rewrites, the results of one run or series. An error in one folder does not stop the other."""
 
     settings: Settings
     cluster: Callable[[], Mapping[str, Any]]
@@ -43,10 +43,8 @@ class ResultWriter:
                 )
 
     def publish_scenario(self, result: ScenarioResult, step: str = "") -> ScenarioResult:
-        """Publish a result with its repeats, and return it with the files' names.
-
-        For a series ``step`` (a file stem), only lost writes are published, so that an ordinary run's files stay.
-        """
+        """Publish a result with its repeats, and return it with the file names. For a series ``step`` (a file stem),
+        only lost writes are published, so that an ordinary run's files stay."""
         with self._reporting_errors():
             if not step:
                 return save_result(result, self.settings, self.cluster())
@@ -55,7 +53,6 @@ class ResultWriter:
         return result
 
     def drill(self, ended: DrillEnded) -> None:
-        """Save and publish the rounds and verdict of a drill."""
         if folder := self._present_folder():
             with self._reporting_errors():
                 save_drill(ended, folder.path, self.settings.tier, self.cluster())

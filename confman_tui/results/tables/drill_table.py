@@ -49,7 +49,6 @@ _RECOVERY_NOTES = (
 
 
 def drill_table(ended: DrillEnded) -> str:
-    """Return the rounds, recoveries and checks as text of at most 100 columns."""
     tables = [table.text() for table in (rounds_table(ended.rounds), recovery_table(ended.rounds)) if table]
     lines = finding_lines([ended])
     summaries = {finding.summary for finding in findings_of(ended)}

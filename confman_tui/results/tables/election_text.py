@@ -41,10 +41,8 @@ def term_text(election: Election, to: str = " to ") -> str:
 
 
 def step_ends(election: Election) -> dict[int, float]:
-    """Return the end of each observed step by its index in `STEPS`, in seconds from the election's origin.
-
-    Earlier steps are capped at the first write, which can be acknowledged before a poll shows the new leader.
-    """
+    """Return each observed step's end by its index in `STEPS`, in seconds from the election's origin. Earlier steps are
+    capped at the first write, which can be acknowledged before a poll shows the new leader."""
     first = inf if election.first_write_s is None else election.first_write_s
     seen = [(place, end) for place, step in enumerate(STEPS) if (end := getattr(election, step[0])) is not None]
     return {place: end if STEPS[place] is STEPS[-1] else min(end, first) for place, end in seen}
@@ -62,7 +60,7 @@ def short_cause(election: Election, name: NodeNamer = short_node) -> str:
 def election_lines(results: Sequence[ScenarioResult], *, if_none: bool = True) -> list[str]:
     """Return the election counts and each scenario's incidents; with ``if_none``, even if nothing happened."""
     held = [one for result in results for one in result.elections if not one.stalled]
-    # Results of stock Locust (recognized by their unknown entries) have no elections.
+    # Results of stock Locust (recognized by their unknown key count) have no elections.
     watched = any(result.entries_before >= 0 for result in results)
     lines = [f"elections: {cause_counts_text(held) or len(held) or 'none'}"] * watched
     for result in results:

@@ -11,7 +11,6 @@ _MIN_AXIS_WIDTH = 12
 
 
 def lane_name(bar: Bar, name: NodeNamer = short_node) -> str:
-    """Return the client or node that a bar belongs to, with URLs shortened."""
     return one_line(name(bar.lane) if bar.lane.startswith(("http://", "https://")) else bar.lane, 24)
 
 

@@ -88,7 +88,6 @@ _COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
 
 
 def members_table(health: ClusterHealth, title: str = "") -> Table:
-    """Tabulate the members, without the columns that no member reports."""
     cells = {heading: [cell(member) for member in health.members] for heading, cell in _COLUMNS.items()}
     shown = {heading: column for heading, column in cells.items() if any(column)}
     return Table(
@@ -117,7 +116,6 @@ def findings_table(health: ClusterHealth) -> Table:
 
 
 def seen_findings_table(record: HealthRecord) -> Table:
-    """Tabulate every health finding of a run, with advice for those that were not cleared."""
     seen = record.seen
     rows = [
         (

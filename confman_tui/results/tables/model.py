@@ -24,7 +24,7 @@ class Table:
     """Titles of the columns; empty for rows of a name and a value."""
     rows: Sequence[Sequence[str]]
     notes: Sequence[str] = ()
-    """Sentences below it; empty ones are left out."""
+    """Sentences below the table; empty strings are dropped."""
     texts: int = 1
     """The number of left-aligned text columns; the remaining columns are numbers."""
     tones: Sequence[Tone] = ()
@@ -69,7 +69,6 @@ class Table:
         return ["  ".join(f"{one_line(row[at], widths[at]):{forms[at]}}" for at in widths).rstrip() for row in rows]
 
     def text(self, width: int = WIDTH) -> str:
-        """Return the lines and notes for a terminal or log."""
         return "\n".join([*self.lines(width), *map(wrapped, self.notes)])
 
 

@@ -1,7 +1,5 @@
-"""Describes the peak throughput of reads and writes, and their ratio if the scenarios are comparable.
-
-Think time or a fixed rate caps a run's throughput on any cluster, so only runs without either have a peak.
-"""
+"""Describes the peak read and write throughput, and their ratio for runs with equal users and payload. Only runs
+without think time or a fixed rate count, since either caps throughput on any cluster."""
 
 from __future__ import annotations
 
@@ -13,7 +11,6 @@ from confman_tui.settings.scenarios import Scenario, by_name, names
 
 
 def peak_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    """Describe the highest read and write throughput among unpaced runs, and their ratio."""
     unpaced = [one for one in results if one.rate is None and (known := _scenario(one)) and not known.wait_s[1]]
     lines = []
     for kind in ("read", "write"):
@@ -31,7 +28,6 @@ def _rate(result: ScenarioResult, kind: str) -> float:
 
 
 def _ratio_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    """Describe the read-to-write ratio of the fastest pair with equal users and payload, if any."""
     pairs = [
         (read, write)
         for read in results

@@ -1,4 +1,4 @@
-"""The trials of a capacity search as a table, and the result of a series of rates in words."""
+"""Formats the trials of a capacity search as a table, and summarizes a series of rates."""
 
 from __future__ import annotations
 

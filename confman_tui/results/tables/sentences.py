@@ -54,7 +54,6 @@ def _read_shares_text(read: Sequence[NodeOutcome]) -> str:
 
 
 def rate_note(result: ScenarioResult) -> str:
-    """Describe an open loop's target rate and its maximum send delay."""
     if result.rate is None:
         return ""
     asked, changes = f"{result.rate:g} requests/s target", result.rate_changes
@@ -178,7 +177,6 @@ def monitoring_load_line(result: ScenarioResult) -> str:
 
 
 def protocol_remarks(results: Sequence[ScenarioResult]) -> list[str]:
-    """Return the remarks of the results that name a protocol, each once."""
     named = set(map(protocol_remark, ETCD_PROTOCOLS.values()))
     return list(dict.fromkeys(text for one in results for text in one.remarks if text in named))
 

@@ -1,4 +1,4 @@
-"""Formats a series as a table with bars, and describes its knee or slopes in words."""
+"""Formats a series as a table with bars, and describes its knee or slopes."""
 
 from __future__ import annotations
 
@@ -38,7 +38,6 @@ def series_metric_texts(series: RunSeries) -> list[str]:
 
 
 def series_metrics(series: RunSeries) -> list[HeadlineMetric]:
-    """Return the result of the series: its capacity, its knee, or the slope of each scenario."""
     if series.capacity is not None:
         return [HeadlineMetric(HeadlineTopic.CAPACITY, series.capacity.sentence, series.capacity.short_sentence)]
     if series.kind is SeriesKind.RATE:
@@ -120,14 +119,12 @@ def noise_lines(series: RunSeries) -> list[str]:
 
 
 def text_bar(share: float, width: int = _BAR_WIDTH) -> str:
-    """Draw a bar of block characters, to an eighth of a cell, padded to ``width``."""
     eighths = round(max(0.0, min(1.0, share)) * width * 8)
     full, rest = divmod(eighths, 8)
     return ("█" * full + (_EIGHTHS[rest] if rest else "")).ljust(width)
 
 
 def series_table(series: RunSeries, *, verbose: bool = True) -> str:
-    """Return the steps, their analysis and the checks as text of at most 100 columns."""
     blocks = [f"{series.title} · {series.step_s:g} s each · tier {series.tier}"]
     for name in series.scenarios:
         if len(series.scenarios) > 1:

@@ -62,8 +62,6 @@ class Requests(Protocol):
 
 
 class _ResultRequests:
-    """The requests of one kind in a result."""
-
     def __init__(self, result: ScenarioResult, of: Selection) -> None:
         outcome = result.outcome
         every_ok = outcome.requests - outcome.failures
@@ -234,7 +232,6 @@ def worst(earlier: Sequence[ThresholdResult], latest: Sequence[ThresholdResult])
 
 
 def _worse(before: ThresholdResult, latest: ThresholdResult) -> ThresholdResult:
-    """Return the result in the worse state or, in the same state, with the worse value."""
     if _SEVERITY[latest.state] != _SEVERITY[before.state]:
         return max(before, latest, key=lambda one: _SEVERITY[one.state])
     if latest.value is None or before.value is None:

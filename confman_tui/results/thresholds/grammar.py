@@ -68,9 +68,8 @@ class Threshold:
     """One pass/fail criterion, such as ``write.p(99)<50ms``."""
 
     metric: str
-    """A name in `METRICS`."""
     aggregation: str
-    """The word, such as ``avg``; ``p`` for a percentile."""
+    """The aggregation's name, such as ``avg``; ``p`` for a percentile."""
     operator: str
     amount: Decimal
     """The limit as written, in ``unit``."""
@@ -83,7 +82,6 @@ class Threshold:
     scenario: str | None = None
     """None if the threshold applies to all scenarios."""
     abort: bool = False
-    """Whether a failure ends the run."""
     request: str = ""
     """The locustfile request name to select; empty for all requests."""
 
@@ -95,7 +93,6 @@ class Threshold:
 
     @property
     def aggregate_name(self) -> str:
-        """The metric with its aggregation, such as ``write.p(99)``."""
         argument = f"({self.percent:.7g})" if self.percent is not None else ""
         name = f"{{name:{self.request}}}" * bool(self.request)
         return f"{self.metric}{name}.{self.aggregation}{argument}"
@@ -226,7 +223,6 @@ class _Parser:
         return metric, aggregation, percent
 
     def _request_name(self, metric: str) -> None:
-        """Consume ``{name:…}``, preserving its case."""
         written = _NAME.search(self._written)
         if metric not in _WITH_NAMES or not self._take(_NAME) or written is None or not written[1].strip():
             raise self._error("a request name is written requests{name:NAME}.p(99) or failures{name:NAME}.rate")

@@ -58,8 +58,6 @@ class _Windows:
 
 @dataclass(slots=True)
 class _ThresholdTracker:
-    """The state of one threshold during the run."""
-
     threshold: Threshold
     requests: RequestWindow | None
     """None if the threshold is not about requests."""
@@ -94,10 +92,8 @@ class LiveThresholds:
     def add_sample(
         self, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
     ) -> tuple[ThresholdResult, ...]:
-        """Return the thresholds that fail for the first time with this sample. Warm-up samples are ignored.
-
-        ``outages`` are the write downtimes so far in seconds, including an open one.
-        """
+        """Return the thresholds that first fail with this sample; warm-up is ignored. ``outages`` are the write
+        downtimes so far in seconds, including an open one."""
         if sample.warmup:
             return ()
         self._seconds += sample.end - sample.start
@@ -118,8 +114,7 @@ class LiveThresholds:
         return tuple(news)
 
     def abort(self) -> ThresholdResult | None:
-        """Return the first failed ``abort`` threshold, which ends the run; None if there is none, and on later
-        calls."""
+        """Return the first failed ``abort`` threshold, which ends the run; None if none failed, and on later calls."""
         if any(one.aborted for one in self._trackers):
             return None
         for one in self._trackers:

@@ -38,7 +38,6 @@ class NamedRequests:
         return f"'{self.name}'"
 
     def matching_rows(self, rows: Mapping[str, _Row]) -> list[_Row]:
-        """Return the matching rows of a sample's or an outcome's ``named``."""
         return [row for label, row in rows.items() if self.name in (label, label.partition(" ")[2])]
 
 
@@ -81,7 +80,6 @@ class Metric:
     family: Family
     selection: Selection
     units: Mapping[str, Unit]
-    """Units by aggregation."""
     field: str = ""
     """The field of `Election` or `Verification` with its values."""
 
@@ -91,7 +89,6 @@ class Metric:
 
     @property
     def shown_aggregations(self) -> tuple[str, ...]:
-        """The aggregations as the user writes them."""
         return tuple("p(N)" if word == PERCENTILE else word for word in self.units)
 
 

@@ -36,8 +36,7 @@ class Objective:
 
     @classmethod
     def of(cls, asked: Iterable[Threshold], scenario: Scenario, step_s: float) -> Objective:
-        """Select the scenario's thresholds, adding latency and failure defaults. Raises UsageError for an unusable
-        window."""
+        """Pick the scenario's thresholds, adding latency and failure defaults. Raises UsageError for a bad window."""
         given = [replace(one, scenario=None) for one in asked if applies(one, scenario)]
         for one in given:
             if one.window_s is not None and (one.window_s > step_s or _is_throughput(one)):
@@ -63,10 +62,8 @@ class Objective:
         )
 
     def classify_trial(self, result: ScenarioResult, step_s: float, idle_s: float, *, new_term: bool = False) -> Trial:
-        """Classify a run of ``step_s`` planned seconds. ``idle_s`` is the median latency without queueing.
-
-        ``new_term`` says that the term rose, even if no election has been measured yet.
-        """
+        """Classify a run of ``step_s`` planned seconds. ``idle_s`` is the median latency without queueing; ``new_term``
+        means that the term rose, even if no election has been measured yet."""
         rate = round(result.rate or 0)
         if result.faults or result.rate_changes:
             return Trial(rate, TrialOutcome.VOID, "a fault was injected" if result.faults else "its rate was changed")
@@ -89,7 +86,6 @@ class Objective:
         return Trial(rate, TrialOutcome.OVERLOADED, failed[0] if failed else "requests piled up")
 
     def _generator_stalled(self, result: ScenarioResult) -> bool:
-        """Return whether our own event-loop lag explains the latency."""
         lag = result.generator.gauges.get("hub_lag_ms") if result.generator is not None else None
         if lag is None or lag.max / 1000 < self.latency_s / 2:
             return False

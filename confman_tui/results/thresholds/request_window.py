@@ -95,7 +95,7 @@ class _WindowCounts:
 
     def add(self, latencies: Mapping[int, int], times: int = 1) -> None:
         """Count values, or remove them (-1)."""
-        # in line: this holds up the load of this process
+        # inlined, since this loop delays the load of this process
         counts, buckets = self._counts, self._buckets
         for took, count in latencies.items():
             bucket = took >> _BUCKET_BITS

@@ -18,15 +18,12 @@ _WHY_NO_DATA: dict[object, str] = {RequestGroup.WRITES: "only reads", RequestGro
 
 
 def configured_thresholds(settings: Settings) -> tuple[Threshold, ...]:
-    """Parse all thresholds of the settings; raises ThresholdError for an invalid one."""
     return tuple(parse(text, *(one.name for one in settings.own_scenarios)) for text in settings.thresholds)
 
 
 def check(resolved: ResolvedSettings) -> None:
-    """Raise UsageError for a threshold that is invalid or that its scenario has no data for.
-
-    A threshold from the command line must also name a scenario that will run.
-    """
+    """Raise UsageError for a threshold that is invalid, that its scenario has no data for, or that comes from the
+    command line and names a scenario that will not run."""
     settings, origin = resolved.settings, resolved.origins[_SETTING]
     source = {Rank.FLAG: f"--{_SETTING}", Rank.FILE: f"{origin.where}: {_SETTING}"}.get(origin.rank, origin.where)
     try:
@@ -67,7 +64,6 @@ def for_watch(settings: Settings) -> tuple[Threshold, ...]:
 
 
 def _is_for_watch(threshold: Threshold) -> bool:
-    """Return whether the threshold is about elections and needs no writes."""
     of = threshold.definition
     needs_writes = of.field in ("first_write_s", "recover90_s")
     return of.family is Family.ELECTIONS and threshold.scenario is None and not needs_writes

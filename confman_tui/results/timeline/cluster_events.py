@@ -1,7 +1,5 @@
-"""Session events about the cluster, which are saved with a run and build its `RunTimeline`.
-
-All times are seconds since the epoch on the program's steady clock (`confman_tui.core.clock`).
-"""
+"""Session events about the cluster, which are saved with a run and build its `RunTimeline`. Times are epoch seconds on
+the program's steady clock (`confman_tui.core.clock`)."""
 
 from __future__ import annotations
 
@@ -51,7 +49,6 @@ class WritesAcknowledged:
     """(start of a slot of 50 ms, acknowledgements in it), in order, empty slots left out."""
     at: float
     open_window: WriteWindow | None = None
-    """The write downtime in progress, if any."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,11 +71,11 @@ class ElectionMeasured:
 
     election: Election
     explained: bool = False
-    """Only the evidence for its cause is new."""
+    """Whether this is an update that only adds evidence for the cause."""
     freed: bool = False
-    """Only `Election.stuck_writes`, the count of stalled writes, is new."""
+    """Whether this is an update that only adds `Election.stuck_writes`, the count of stalled writes."""
     stall_ended: bool = False
-    """Only its client stall is new."""
+    """Whether this is an update that only adds the client stall."""
 
 
 @dataclass(frozen=True, slots=True)

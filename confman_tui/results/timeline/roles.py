@@ -15,7 +15,7 @@ MAX_RECORDS = 5_000
 
 @dataclass(frozen=True, slots=True)
 class LeadershipStart:
-    """From this moment on, another node leads, or the same one in another term."""
+    """The moment at which a new leader, or the same leader in a new term, took over."""
 
     at: float
     node: str

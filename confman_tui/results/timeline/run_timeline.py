@@ -128,8 +128,7 @@ class RunTimeline:
         return tuple(fault for fault in self.faults if start <= fault.at < end)
 
     def outages(self, began: float, ended: float, now: float | None = None) -> tuple[Outage, ...]:
-        """Return the outages that overlap the interval, uncut and in order. Open ones last until ``now`` or
-        ``ended``."""
+        """Return the whole outages that overlap the interval, in order; open ones last until ``now`` or ``ended``."""
         now = ended if now is None else now
         unsettled = filter(None, (*self._abandoned, self._ending, self._open))
         windows = (*self.windows, *(replace(one, end=None) if (one.end or now) > now else one for one in unsettled))
@@ -158,9 +157,7 @@ class RunTimeline:
 
     def interruptions(self, start: float, end: float, now: float) -> list[tuple[float, float, float]]:
         """Return (start, end, seconds) of the merged leaderless or write-downtime periods that overlap the interval.
-
-        ``seconds`` is the period's longest outage, or else its leaderless time, and is not cut to the interval.
-        """
+        ``seconds`` is the period's longest outage, or else its leaderless time, uncut."""
         spans = [(one.start, one.end, one.seconds) for one in self.outages(start, end, now)]
         earliest = min(start, spans[0][0]) if spans else start
         led = self.roles.leader.between(earliest - 3600.0, self.roles.known_until or start)
@@ -198,8 +195,6 @@ def outages_by_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:
 
 
 class IncidentKind(StrEnum):
-    """The category of an entry in a run's timeline."""
-
     FAULT = "fault"
     LOST = "lost"
     ELECTION = "election"
@@ -257,7 +252,6 @@ def cluster_incidents(
     returns: Sequence[NodeRecovery],
     name: NodeNamer = short_node,
 ) -> Iterator[Incident]:
-    """Yield unsorted incidents for elections, outages and recoveries."""
     for election in elections:
         if election.lost_s is not None:
             yield Incident(

@@ -19,7 +19,7 @@ from confman_tui.systems import ETCD, SYSTEMS
 from confman_tui.systems.interface import UNKNOWN_CLIENT, StatusError, System
 
 LOGIN_WITHIN_S = 2.0
-"""A login without a leader hangs for longer."""
+"""Time limit of the credentials check, because a login hangs while there is no leader."""
 
 
 def ignored_variables(settings: Settings) -> str:
@@ -30,7 +30,7 @@ def ignored_variables(settings: Settings) -> str:
 
 @contextmanager
 def environment_hint(settings: Settings) -> Iterator[None]:
-    """Add `ignored_variables` to a ClusterError."""
+    """Append the ``--from-env`` hint to any ClusterError raised inside the block."""
     try:
         yield
     except ClusterError as error:

@@ -52,7 +52,7 @@ MakeDemo = Callable[[Settings], DemoControl]
 """Creates the demo cluster without starting it; raises UsageError. Passed in, so that only `cli` imports the demo."""
 
 DEMO_READY_TIMEOUT_S, DEMO_STOP_CHECK_INTERVAL_S = 6.0, 0.3
-"""After the timeout, polling begins anyway and shows what is missing."""
+"""How long to wait for the demo cluster before polling anyway, and how often to check for a stop meanwhile."""
 CONTROL_TIMEOUT_S = 5.0
 """Time limit of requests that are not part of the load; ``--request-timeout`` if that is longer."""
 DATA_TIMEOUT_S = 60.0
@@ -80,7 +80,7 @@ async def _start_demo(make: MakeDemo, settings: Settings, stop: asyncio.Event) -
     demo = await asyncio.to_thread(make, settings)
     try:
         await asyncio.to_thread(demo.start)
-        # Polls begin once its nodes answer, since refused connections during their start are no news.
+        # Polls begin once its nodes respond, since refused connections during their start are expected.
         ends = asyncio.get_running_loop().time() + DEMO_READY_TIMEOUT_S
         while not stop.is_set() and (left := ends - asyncio.get_running_loop().time()) > 0:
             if await asyncio.to_thread(demo.wait_ready, min(left, DEMO_STOP_CHECK_INTERVAL_S)):
@@ -123,7 +123,7 @@ class ClusterConnection:
         timeout_s = self.request_timeout_s
         options = TlsOptions.of(settings)
         self.insecure = options.insecure and needs_tls(nodes)
-        # What reads ask for is only for those that are measured.
+        # --consistency applies only to the measured reads.
         access = replace(found.access, consistency="")
         written = WrittenKeys() if self.system.facts.is_plugin else None
         make_client = partial(KeyByKeyClient, written) if written else partial(ClusterClient)
@@ -193,7 +193,7 @@ class ClusterConnection:
 
     @property
     def _nodes_in_assignment_order(self) -> tuple[str, ...]:
-        """The endpoints that get load, starting with the entry, in the order in which users are assigned."""
+        """The endpoints that get load, in the order in which users are assigned: ``--host`` first."""
         serving = self.monitor.membership.serving
         first = serving.index(self.entry) if self.entry in serving else 0
         return (*serving[first:], *serving[:first])
@@ -239,11 +239,8 @@ class ClusterConnection:
     # -- start and end
 
     async def begin(self) -> None:
-        """Poll the nodes until one leads, and check the credentials there; returns soon after a stop.
-
-        Raises ClusterError for a wrong system, an untrusted certificate, no leader within ``--wait``, or a rejected
-        key.
-        """
+        """Wait for a leader and check the credentials there; returns soon after a stop. Raises ClusterError for a wrong
+        system, an untrusted certificate, no leader within ``--wait``, or a rejected key."""
         if self.insecure:
             text = "--insecure: certificates of nodes are not checked, so a man in the middle can read the API key"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
@@ -294,15 +291,13 @@ class ClusterConnection:
         await check_access(self._settings, self.client, view)
 
     async def wait_for_leader(self, phase: Phase = Phase.WAITING) -> str | None:
-        """Return the write endpoint, waiting up to ``--wait`` with progress shown in ``phase``; None after a stop.
-
-        Raises ClusterError with each node's state on timeout, and in `Phase.FINDING` for a wrong system or certificate.
-        """
+        """Return the write endpoint, waiting up to ``--wait`` with progress in ``phase``; None after a stop. Raises
+        ClusterError on timeout, and in `Phase.FINDING` for a wrong system or certificate."""
         monitor, wait_s, stop = self.monitor, self._settings.wait_s, self._stop
         began, announced = self._clock(), phase is not Phase.WAITING
         while monitor.view.write_endpoint is None and not stop.is_set():
             if phase is Phase.FINDING:
-                # a node whose first answer was late, or was none, may turn out to be something else
+                # a node whose first response was late or missing may turn out to be another system
                 monitor.reject_wrong_nodes()
             waited = self._clock() - began
             if waited >= wait_s:
@@ -337,11 +332,9 @@ class ClusterConnection:
 
     @property
     def data_is_temporary(self) -> bool:
-        """Whether all data is removed with the cluster itself."""
         return self.demo is not None and self._settings.demo_data is None
 
     def summary(self) -> dict[str, object]:
-        """Return ``nodes``, ``leader``, ``term``, ``system`` and, if set, ``insecure`` for the JSON documents."""
         view = self.monitor.view
         summary: dict[str, object] = {"nodes": list(self.nodes), "leader": view.leader, "term": view.term}
         summary["system"] = self.found.title

@@ -1,8 +1,6 @@
-"""Keeps a run below a node's limit of connections per client address.
-
-A node that has reached the limit turns away every other program on this machine, too. A request that we gave up still
-counts until the node has finished it, so each user can occupy several connections while the leader is silent.
-"""
+"""Keeps a run below a node's limit of connections per client address, which would lock out other local programs. A
+request that we gave up counts until the node has finished it, so one user can occupy several connections during a
+stall."""
 
 from __future__ import annotations
 
@@ -18,9 +16,9 @@ from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.scenarios import Reads, Routing
 
 RESERVED_CONNECTIONS = 30
-"""For polls, seeding, verification and other programs."""
+"""Connections left free for polls, seeding, verification and other programs."""
 RESERVED_IN_STALL = 80
-"""More are reserved during a stall, when probe writes hang."""
+"""Connections left free during a stall, when probe writes hang."""
 STALL_S = 24.0
 """How long requests hang behind a paused leader, with Consul's default timing."""
 STATUS_TIMEOUT_S = 2.0
@@ -28,7 +26,7 @@ STATUS_TIMEOUT_S = 2.0
 
 @dataclass(frozen=True, slots=True)
 class ConnectionLimit:
-    """The lowest limit among the nodes."""
+    """The lowest limit of connections per client address among the nodes, and the setting that defines it."""
 
     connections: int
     setting: str
@@ -63,9 +61,7 @@ class ConnectionLimit:
 
     def check(self, plan: RunPlan, nodes: int, *, stalls: bool, stream_connections: int = 0) -> str:
         """Raise UsageError if the run exceeds the limit; return a warning if an unplanned stall would, else "".
-
-        ``nodes`` get load. ``stalls``: the run pauses or isolates a node. ``stream_connections`` are per node.
-        """
+        ``nodes`` get load; ``stalls``: the run pauses or isolates a node; ``stream_connections`` are per node."""
         # Users of a node that fails move to the others.
         shared_by = max(1, nodes - 1) if _one_node_per_user(plan) else 1
         safe = shared_by * self.safe_users(plan.request_timeout_s, stream_connections)

@@ -15,11 +15,11 @@ from confman_tui.systems.interface import Meaning
 from confman_tui.systems.signs import DataHash, signs_of
 
 MAX_AUTO_HASH_BYTES: Final = 100 * 1024 * 1024
-"""A hash makes a member read its whole database, so a larger one needs ``--compare-data``."""
+"""Hashing makes a member read its whole database, so larger databases need ``--compare-data``."""
 
 
 async def with_data_compared(cluster: ClusterConnection, health: ClusterHealth, *, requested: bool) -> ClusterHealth:
-    """Return the health after the comparison, with the reason for whatever was not compared."""
+    """Compare the members' data hashes and return the new health, with the reason for anything not compared."""
     signs, tracker = signs_of(cluster.system), cluster.monitor.health.tracker
     if signs is None or signs.data_hash is None:
         return replace(health, data_not_compared=f"data ({cluster.system.facts.title} has no hashes)" * requested)
@@ -44,7 +44,6 @@ async def with_data_compared(cluster: ClusterConnection, health: ClusterHealth, 
 
 
 async def show_comparison(cluster: ClusterConnection) -> None:
-    """Compare the data whatever its size, and emit the health with the progress and the result."""
     monitor, tracker = cluster.monitor, cluster.monitor.health.tracker
     signs = signs_of(cluster.system)
     if signs is None or signs.data_hash is None:
@@ -58,7 +57,7 @@ async def show_comparison(cluster: ClusterConnection) -> None:
 
 
 async def compare_again(cluster: ClusterConnection) -> str:
-    """Return the result as a clause. An earlier difference stands unless its members are compared again, or gone."""
+    """Compare the hashes and describe the result. An earlier difference remains until its members agree or leave."""
     tracker = cluster.monitor.health.tracker
     agreement = tracker.agreement
     # A member whose data has diverged does not count as working, and would be left out.

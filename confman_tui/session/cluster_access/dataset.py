@@ -69,7 +69,7 @@ class Progress:
 
 
 class Dataset:
-    """The data of one tier on one cluster."""
+    """Reserves, seeds, resets and removes the benchmark's data of one tier on one cluster."""
 
     def __init__(
         self,
@@ -103,7 +103,6 @@ class Dataset:
         self._clock = clock
         self._lease: Lease | None = None
         self._key_space: KeySpace | None = None
-        """The keys of the latest workload, until they are removed."""
         self._leftovers: tuple[str, ...] = ()
         self._space = Space()
         self._quota_unread: list[str] = []
@@ -180,10 +179,8 @@ class Dataset:
             raise UsageError(f"the folder {folder} can't hold a lock: {os_error_text(error)}") from error
 
     async def survey(self, *, claimed_elsewhere: bool = True) -> Survey:
-        """Find this program's data on the cluster, for the requested tier or all.
-
-        ``claimed_elsewhere`` includes tiers claimed from other machines, whose programs may or may not still run.
-        """
+        """Find this program's data, for the requested tier or all. ``claimed_elsewhere`` includes tiers claimed from
+        other machines, whose programs may or may not still run."""
         node = self._leader() or self._monitor.live()[0]
         seen = await removal.survey(
             self._client, node, claimed_elsewhere=claimed_elsewhere, other_keys=self._other_keys
@@ -334,7 +331,6 @@ class Dataset:
         return keys
 
     async def remove_workload_keys(self, stop: asyncio.Event | None = None) -> None:
-        """Remove the latest workload's own keys and its canaries, if there are any."""
         keys, stop = self._key_space, stop or self._stop
         if keys is None:
             return
@@ -352,10 +348,8 @@ class Dataset:
         )
 
     async def change_tier(self, name: str) -> None:
-        """Reserve the named tier and clean the current one, which a stop leaves reserved but unseeded.
-
-        Raises ClusterError, leaving the current tier as it is, if the new one is in use or writes fail.
-        """
+        """Reserve the named tier and clean the current one, which a stop leaves reserved but unseeded. Raises
+        ClusterError, changing nothing, if the new tier is in use or writes fail."""
         if not self.claimed:
             self.settings, self.tier = replace(self.settings, tier=name), TIERS[name]
         elif name != self.tier.name:

@@ -16,7 +16,7 @@ from confman_tui.systems import ETCD
 from confman_tui.workloads.data.removal import Survey
 
 MAX_KEYS = 100_000
-"""Shared equally among the namespaces. Listing more would strain the cluster."""
+"""The limit on listed keys, shared equally among the namespaces. Listing more would strain the cluster."""
 
 
 class ExistingData(Dataset):
@@ -24,7 +24,7 @@ class ExistingData(Dataset):
 
     @property
     def namespaces(self) -> tuple[str, ...]:
-        """The named namespaces. Only etcd has keys with a leading slash; Consul's own client drops it, too."""
+        """The ``--namespace`` values. Only etcd keeps a leading slash; Consul's own client drops it, too."""
         names = self.settings.namespaces
         return names if self._client.system is ETCD else tuple(name.lstrip("/") or "/" for name in names)
 

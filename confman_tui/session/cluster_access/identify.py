@@ -130,11 +130,8 @@ def _protocol(settings: Settings, system: System, served: EtcdProtocolSupport) -
 
 
 async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> ClusterFound:
-    """Identify the nodes of the settings, or the ``demo`` nodes (Confman unless another system is named).
-
-    Raises UsageError for a malformed or unresolvable node, a setting that does not fit the system, or nodes of
-    different clusters. Raises ClusterError if the system is unknown.
-    """
+    """Identify the nodes of the settings, or the ``demo`` nodes (Confman by default). Raises UsageError for an invalid
+    node or setting or for mixed clusters, and ClusterError if the system is unknown."""
     nodes = demo or nodes_of(settings)
     unresolved = []
     for node in () if demo else nodes:

@@ -6,7 +6,6 @@ from confman_tui.workloads.data.removal import Survey
 
 
 def tiers_in_use_lines(survey: Survey) -> list[str]:
-    """Return a line for each tier that another program uses, with its owner and namespaces."""
     lines = []
     for used in survey.used:
         count = len(used.namespaces)

@@ -13,8 +13,7 @@ AGREE_WITHIN_TIMEOUTS = 3
 
 
 async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
-    """Raise UsageError if the polls show different clusters, or no endpoint can take load. Without a cluster ID
-    (Confman), the only sign is that the nodes keep naming different leaders."""
+    """Raise UsageError if the polls show different clusters (by ID, or else by leader) or only learners."""
     membership = monitor.membership
     for node in monitor.view.nodes:
         if node.detail == OTHER_CLUSTER:
@@ -36,7 +35,6 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
 
 
 def refuse_contradictions(health: ClusterHealth) -> None:
-    """Raise UsageError if members contradict each other on the leader or the data."""
     for finding in health.contradictions:
         raise MixedClustersError(f"{finding.text}; writing to such a cluster is refused. {finding.advice}")
 

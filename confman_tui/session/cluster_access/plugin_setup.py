@@ -21,7 +21,7 @@ _RETRY_S = 0.25
 
 
 def configured_system(name: str, settings: Settings) -> System:
-    """Load a system with the user's options. Raises UsageError if that fails, or if it can't do what is asked."""
+    """Load a system with the user's options. Raises UsageError if that fails or a setting is unsupported."""
     system = SYSTEMS[reference(name, dict(settings.system_options))]
     if isinstance(system, PluginSystem):
         title = system.facts.title
@@ -34,8 +34,7 @@ def configured_system(name: str, settings: Settings) -> System:
 
 
 async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Settings) -> dict[str, str]:
-    """Run `Plugin.setup` on the first node that can serve it, and return the detected options. Commands that write wait
-    up to ``--wait`` for such a node; monitoring goes on without one."""
+    """Run `Plugin.setup` and return the detected options. Only writing commands wait (``--wait``) for a node."""
     system, writing = client.system, settings.command not in MONITORING
     if not isinstance(system, PluginSystem) or not system.plugin.supports("setup"):
         return {}

@@ -1,8 +1,5 @@
-"""Writes ``events.ndjson.gz``, from which a run is replayed: a header line, then one event per line.
-
-The gzip file (RFC 1952) has several members of whole lines, so damage costs at most the rest of one member. It is
-flushed every second, so it is readable even after the program is killed.
-"""
+"""Writes ``events.ndjson.gz`` for replays: a header line, then one event per line. The gzip file has several members of
+whole lines, so damage costs at most the rest of one. It is flushed every second, so it survives a kill."""
 
 from __future__ import annotations
 
@@ -36,8 +33,8 @@ class EventsWriter:
     """Writes one run's events. `write` takes under 1 µs; a thread encodes and compresses once a second."""
 
     def __init__(self, path: Path, started: float = 0.0, *, on_error: Callable[[str], object] | None = None) -> None:
-        """Create or replace the file, or raise ResultsError. ``started`` is in seconds since the epoch. ``on_error`` is
-        called once, on the writer's thread, with a message if writing fails later."""
+        """Create or replace the file, or raise ResultsError. ``started`` is in epoch seconds. ``on_error`` is called
+        once, on the writer's thread, with a message if writing fails later."""
         self.path = path
         self.error = ""
         """The error that ended writing; empty if there was none."""

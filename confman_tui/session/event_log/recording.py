@@ -85,8 +85,8 @@ class Recording:
         *,
         sparse: bool = False,
     ) -> None:
-        """Start with the state events in ``before``. ``on_error`` is called on any thread if events can't be written.
-        ``sparse`` applies `WatchEventFilter`."""
+        """Start with the state events ``before``; ``sparse`` applies `WatchEventFilter`. Any thread may call
+        ``on_error``."""
         self.folder = folder
         self._sparse = WatchEventFilter() if sparse else None
         self._ends: float | None = None

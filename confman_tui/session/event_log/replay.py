@@ -1,8 +1,5 @@
-"""Replays a recorded run as a source of events, in place of a session.
-
-The live TUI starts a replay as a separate program (`confman-tui replay ID`), so that it neither affects the session nor
-takes CPU from the load.
-"""
+"""Replays a recorded run as a source of events, in place of a session. The live TUI starts a replay as a separate
+program (`confman-tui replay ID`), so that it neither affects the session nor takes CPU from the load."""
 
 from __future__ import annotations
 
@@ -21,7 +18,7 @@ from confman_tui.session.event_log.event_reader import EventsReader, RawEventLin
 from confman_tui.session.events import Event, Level, NoticeGiven, Sink
 
 SPEEDS = (0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0)
-"""Seconds of the recording per second."""
+"""Playback speeds, as multiples of real time."""
 REFUSAL_TEXT = "This is a replay: it is not connected to a cluster."
 MAX_EVENT_GAP_S = 86_400.0
 """A longer gap between two events means that a timestamp is damaged."""
@@ -62,11 +59,9 @@ class RecordedEvents:
         return self._reader.remark
 
     def count_until(self, at: float) -> int:
-        """Return the number of events up to and including this time."""
         return bisect_right(self._times, at)
 
     def events(self, first: int, stop: int) -> Iterator[tuple[float, Event]]:
-        """Yield (time, event) for this range of indexes, skipping unreadable events."""
         for _, at, event in self.numbered(first, stop):
             yield at, event
 
@@ -121,7 +116,6 @@ class ReplayClock:
         return self() >= self.end
 
     def seek(self, at: float) -> None:
-        """Go to this moment, or to the start or the end if it lies outside."""
         self._anchor = (self._real(), min(max(at, self.start), self.end))
 
     def pause(self, paused: bool = True) -> None:
@@ -170,7 +164,6 @@ class ReplaySession:
     confirm_seeding = remove_leftovers = retry = start_demo = cause_fault = revive = drill = compare_data = _refuse
 
     def start(self, sink: Sink) -> None:
-        """Send refusal notices to ``sink``; the app fetches recorded events with `due`."""
         self._sink = sink
 
     def report_tui_lag(self, seconds: float) -> None:
@@ -183,7 +176,7 @@ class ReplaySession:
         raise FaultRefusedError(REFUSAL_TEXT)
 
     def quit(self) -> None:
-        """Nothing runs."""
+        """Does nothing: a replay has nothing to stop."""
 
     def leftover_data_text(self) -> str:
         return ""

@@ -1,1 +1,1 @@
-"""Turn what is observed of the cluster and this machine into events."""
+"""Monitors that turn observations of the cluster and this machine into events."""

@@ -51,7 +51,7 @@ UNCHANGED_VIEW_INTERVAL_S = 1.0
 FAST_POLLING_WAIT_S = 0.3
 """The longest delay of a fault while fast polling starts, so that the state before it is known precisely."""
 SETTLE_WITHIN_S = 8.0
-"""Enough for two checks to time out, or for an applied index to stand still for too long."""
+"""How long health may stay undecided: enough for two checks to time out, or to detect a stuck applied index."""
 LAG_TIMER_S, QUIET_RUN_LAG_TIMER_S = 0.25, 0.5
 
 
@@ -82,7 +82,6 @@ class Monitor:
     windows: list[WriteWindow]
     """Periods of write downtime that ended since the last run began."""
     metrics: MetricsHistory
-    """The nodes' own metrics, if they have any."""
     register_listeners: list[Callable[[Operation], None]]
     """Called with each finished operation on a register; must return at once."""
     _worst_lag_s = 0.0
@@ -185,7 +184,6 @@ class Monitor:
         self._emit(MetricsScraped(scrape))
 
     def polling_load(self) -> WatchUse:
-        """Return the polling intervals and the load that monitoring has put on the cluster so far."""
         observer = self.observer
         return WatchUse(
             self.pace, observer.polls, observer.probe_writes, observer.fast_polling_seconds(), observer.scrapes
@@ -251,7 +249,7 @@ class Monitor:
         await self.wait_for(lambda view: all(node.state is not NodeState.UNKNOWN for node in view.nodes), deadline_s)
 
     async def settled_health(self, stopped: Callable[[], bool] = bool) -> ClusterHealth:
-        """Return the health once no evidence is outstanding, at the latest after some seconds or a stop."""
+        """Wait until the health checks are conclusive, at most for some seconds or until a stop; return the health."""
         began = self._clock()
 
         def is_settled(view: ClusterView) -> bool:

@@ -1,8 +1,5 @@
-"""Measures once a second the CPU used by this program, its machine and the nodes on it.
-
-To spare the load, a helper thread reads only a few files in ``/proc``. The slow search for child and node processes is
-rare, and is repeated when a process is gone, since a restarted node has another pid.
-"""
+"""Measures once a second the CPU used by this program, its machine and the nodes on it. To spare the load, a helper
+thread reads only a few files in ``/proc``; the slow search for processes is rare, and repeated when one is gone."""
 
 from __future__ import annotations
 
@@ -44,17 +41,17 @@ class CpuReading:
 
     seconds: float
     machine: float | None
-    """Share of all cores."""
+    """CPU use of the whole machine, as a share of all cores."""
     program: float | None
-    """This program's processes without the nodes, in cores."""
+    """CPU use of this program's processes without the nodes, in cores."""
     nodes: Mapping[str, float]
-    """Per node on this machine, in cores."""
+    """CPU use of each node on this machine, in cores."""
     load_wait: float | None = None
     """Share of the time that the load's thread was ready to run but had no core."""
 
     @property
     def others(self) -> float | None:
-        """All other programs on this machine, in cores."""
+        """CPU use of all other programs on this machine, in cores."""
         if self.machine is None or self.program is None:
             return None
         return max(0.0, self.machine * (os.cpu_count() or 1) - self.program - sum(self.nodes.values()))
@@ -91,7 +88,6 @@ class CpuMeter:
         self._wait: tuple[int, float] | None = None
         """The load's thread, and how long it had waited for a core at the last reading."""
         self._before: dict[int, float] = {}
-        """CPU seconds of each process at the last reading, by pid."""
 
     def read(self) -> CpuReading:
         """Return the CPU use since the last call; the first call only takes the starting values."""

@@ -15,7 +15,7 @@ METRICS_TIMEOUT_S = 15.0
 
 
 class ElectionStrain:
-    """Adds node metrics, which may arrive late, to the evidence of spurious elections."""
+    """Adds signs of overload from node metrics, which may arrive late, to the evidence of spurious elections."""
 
     def __init__(self, metrics: MetricsHistory) -> None:
         self._metrics = metrics
@@ -51,12 +51,11 @@ class ElectionStrain:
         return tuple(ready)
 
     def _strain_text(self, node: str, name: str, term_at: float) -> str:
-        """Return text such as ``on the old leader a heartbeat round took 812 ms``; empty without strain."""
         strain = self._metrics.strain(node, term_at - LOOK_BACK_S, term_at)
         span = self._metrics.activity(node, term_at - LOOK_BACK_S, term_at)
         if strain is None or span is None:
             return ""
-        # a round that the leader gave up is in no histogram of rounds, but the answer that it waited for is in its own
+        # an abandoned heartbeat round is in no histogram, but the late response that it waited for is
         late = span.appends if span.appends.slowest_over_ms >= SLOW_MS else None
         parts = [
             *(_slow_duration_texts("a heartbeat round", strain.slow_heartbeats)),

@@ -20,11 +20,11 @@ from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings.fault_kinds import ALL_FAULTS, ENDS_PROCESS, UNDONE_BY
 
 COMMAND_LIMIT_S = 60.0
-"""More than a command and its effect may take."""
+"""An upper bound for a fault command and its effect."""
 LEADERLESS_TIMEOUTS = 5
 """Faults are undone once the cluster has had no working leader for this many of its longest election timeouts."""
 _KEEP_FAST_EVERY_S = 1.0
-"""Polling slows down when all looks well, as it does while a slow command is on its way."""
+"""How often fast polling is renewed; it would end while a slow fault command has no visible effect yet."""
 
 
 class FaultTracker:
@@ -81,7 +81,7 @@ class FaultTracker:
             self._monitor.observer.poll_faster("a fault or a recovery is in progress")
 
     def _undo_if_leaderless(self, view: ClusterView) -> None:
-        """End an outage that nobody asked for. A leader under which no write succeeds does not count as working."""
+        """Undo faults that cause an unintended outage. A leader under which no write succeeds counts as none."""
         held = [cycle for cycle in self.log.awaiting_undo() if cycle.ended_at is None]
         working = view.leader is not None and self._monitor.open_window is None
         if working or not held or any(cycle.may_lose_quorum for cycle in held):

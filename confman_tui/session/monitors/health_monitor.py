@@ -13,7 +13,7 @@ from confman_tui.systems.vitals import HealthLimits
 EVERY_S = 1.0
 UNSETTLED_EVERY_S = 0.25
 UNDER_LOAD_EVERY_S = 5.0
-"""During an undisturbed run, where any work on this thread delays the load's requests."""
+"""The interval during an undisturbed run, where any work on this thread delays the load's requests."""
 
 
 class HealthMonitor:

@@ -130,7 +130,6 @@ class IncidentTracker:
         self._recovery_timer.load_changed(at)
 
     def current_election(self) -> Election | None:
-        """Return the election in progress, as far as it is known."""
         return self._election_meter.unfinished()
 
     def _report_elections(self, elections: Sequence[Election], *, explained: bool = False, freed: bool = False) -> None:

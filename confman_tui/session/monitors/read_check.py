@@ -1,4 +1,4 @@
-"""Runs the registers during a run (``--check-reads``), logs their operations, and reports stale reads at once."""
+"""Checks for stale reads during a run (``--check-reads``) by writing and reading registers (single test keys)."""
 
 from __future__ import annotations
 
@@ -53,7 +53,6 @@ class ReadCheck:
         monitor.register_listeners.append(self._on_operation)
 
     def begin(self, scenario: str) -> None:
-        """Start the registers if this scenario's reads are checked."""
         mode = self._settings.check_reads
         self._running = mode != "off" if mode is not None else scenario == DRILL_NAME
         self._registers.clear()

@@ -40,7 +40,6 @@ class StallLog:
         self._seconds.append(_Second(sample.start, sample.end, sample.client_stall_s or 0.0, hit, settled))
 
     def load_ended(self) -> None:
-        """Mark all stalls as over."""
         self.idle = True
         if self._seconds:
             self._seconds[-1] = self._seconds[-1]._replace(settled=True)

@@ -65,7 +65,6 @@ class Activities:
         return self._task is not None and not self._task.done()
 
     def begin(self, activity: Activity) -> None:
-        """Start an activity. While another is in progress, it is refused with a notice."""
         if self.busy:
             assert self._latest is not None
             self._notice(f"{self._latest.name} is still in progress: stop it first", Level.WARNING)
@@ -92,7 +91,6 @@ class Activities:
         self._session.stop()
 
     def _on_end(self, task: asyncio.Task[object]) -> None:
-        """Report the activity's error, or start the queued scenarios."""
         error = None if task.cancelled() else task.exception()
         instead, self._replacement = self._replacement, None
         if instead is not None and not self._session.interrupted and not self._session.is_open:
@@ -141,7 +139,6 @@ class Activities:
     # -- short commands
 
     def do_at_once(self, work: Callable[[Session], object]) -> None:
-        """Run a short command beside the present activity."""
         try:
             work(self._session)
         except (FaultRefusedError, ConfmanTuiError) as error:

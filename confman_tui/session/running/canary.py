@@ -1,8 +1,5 @@
-"""Canary writes beside a workload that overwrites or deletes keys.
-
-Reading a key back shows only its last write. If the cluster lost a stretch of its log and every key was written again
-afterwards, nothing would be missing. Canaries are never overwritten, so the durability check still sees the gap.
-"""
+"""Writes canary keys beside a workload that overwrites or deletes keys. Reading a key back shows only its last write,
+which can hide a lost stretch of the log; canaries are never overwritten, so the durability check sees it."""
 
 from __future__ import annotations
 
@@ -17,7 +14,7 @@ from confman_tui.workloads.probe import WriteProbe
 
 INTERVAL_S = 0.2
 _MAX_IN_FLIGHT = 4
-"""Canaries share the session's client, whose other requests must not wait for them."""
+"""Limited because canaries share the session's client, whose other requests must not wait for them."""
 
 
 class _LogOnlyRecorder:
@@ -34,7 +31,7 @@ class _LogOnlyRecorder:
 
 
 async def write_canaries(cluster: ClusterConnection, run: ScenarioRun) -> None:
-    """Write until the run's load has ended, if the workload needs them and its writes are verified."""
+    """Write canaries until the run's load has ended, if the workload needs them and its writes are verified."""
     keys, monitor = run.plan.key_space, cluster.monitor
     masks_losses = run.plan.workload.share(*WRITE_KINDS - {OperationKind.PUT})
     # a locustfile's writes are not recorded, so without the probe there would be nothing to read back

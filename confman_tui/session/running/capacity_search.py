@@ -37,9 +37,9 @@ MAX_TRIALS, MAX_ELECTIONS = 40, 3
 QUOTA_SHARE = 0.5
 """Of the space that is free at the start, the search uses at most this share."""
 MIN_WARMUP_S = 1.0
-"""Connections are opened during the warm-up."""
+"""The shortest warm-up of a trial, during which connections are opened."""
 IN_FLIGHT_S = 0.25
-"""A trial has connections for this long's worth of requests, or for four times the latency limit."""
+"""A trial gets enough users to keep this many seconds of requests in flight, or four times the latency limit."""
 DRAIN_REQUESTS, DRAIN_INTERVAL_S = 3, 0.05
 
 
@@ -47,9 +47,7 @@ async def run_capacity(
     session: Session, name: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None
 ) -> None:
     """Search ``--repeat`` times for the highest rate that meets the thresholds; ``max_rate`` replaces ``--max-rate``.
-
-    Raises UsageError if no trial is possible, and ClusterError without a leader (finished trials are saved).
-    """
+    Raises UsageError if no trial is possible, ClusterError without a leader (finished trials are saved)."""
     refuse_writes(session.settings.read_only, (name,))
     scenario = session.settings.scenario(name)
     asked = configured_thresholds(replace(session.settings, thresholds=tuple(thresholds)))
@@ -78,7 +76,6 @@ class _Search:
         self._idle_latency_s = inf
 
     async def prepare(self) -> None:
-        """Refuse what is impossible, seed, and measure the idle cluster."""
         session = self._session
         first, last = (plan_for(session, self._scenario, self._step(rate)) for rate in (self._start, self._max_rate))
         await preflight(session, [replace(first, users=last.users)] * ceil(2 / QUOTA_SHARE), scheduled=False)
@@ -160,7 +157,6 @@ class _Search:
         return rate, ""
 
     async def _affordable_rate(self) -> float:
-        """Return the highest rate at which one more trial fits into the search's share of the quota."""
         dataset, plan = self._session.cluster.dataset, plan_for(self._session, self._scenario, self._step(1))
         left = (await dataset.space()).left if plan.write_share else None
         if left is None:
@@ -224,7 +220,6 @@ class _Search:
 
 
 def _reason_to_end_search(result: ScenarioResult, found: Capacity) -> str:
-    """Return why no further trial makes sense; empty if the search can go on."""
     for reason in verdict_of(result).reasons:
         if reason.code in (EXIT_LOST, EXIT_WORKERS):
             return reason.text

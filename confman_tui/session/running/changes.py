@@ -13,7 +13,7 @@ from confman_tui.settings.scenarios import Reads, Routing
 def override(
     session: Session, users: int | None, duration_s: float | None, payload_bytes: int | None, rate: float | None = None
 ) -> None:
-    """Set these for the next runs. None: the scenario's default (payload: unchanged; rate: closed loop)."""
+    """Override settings for the next runs. None: the scenario's default (payload: unchanged; rate: closed loop)."""
     payload = payload_bytes if payload_bytes is not None else session.settings.payload_bytes
     _change_settings(session, users=users, duration_s=duration_s, payload_bytes=payload, rate=rate)
 
@@ -26,7 +26,6 @@ def vary(
     repeat: int,
     rate_steps: tuple[int, ...] = (),
 ) -> None:
-    """Set the series steps, the warm-up and the repeats of the next runs."""
     settings = session.settings
     _change_settings(
         session,
@@ -70,10 +69,7 @@ def change_rate(session: Session, factor: float) -> None:
 
 
 async def choose_tier(session: Session, tier: str) -> None:
-    """Remove the current tier's data and seed the given tier.
-
-    Raises ClusterError if the tier is in use or writes fail, and UnconfirmedVolumeError if it is too large.
-    """
+    """Remove the current tier's data and seed the given tier. Raises ClusterError or UnconfirmedVolumeError."""
     session.check_volume(tier=tier, payload_steps=())
     session.begin_activity()
     dataset = session.cluster.dataset

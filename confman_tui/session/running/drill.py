@@ -39,17 +39,14 @@ from confman_tui.settings.scenarios import DRILL_NAME
 
 NODES_UP_TIMEOUT_S = 5.0
 STALL_REPORTED_S = 3.0
-"""Time for a retry after the last timeout, and for the second that reports it."""
+"""Extra wait for a stall's report: one retry after the last timeout, and the one-second sample that shows it."""
 LOAD_SETTLES_S = 0.5
 """How long it takes until all users have started and the stream of writes shows it."""
 
 
 async def run_drill(session: Session) -> DrillEnded | None:
-    """Run the drill and write its files; None if it was stopped before it began.
-
-    Raises UsageError if the fault or the number of users is not possible here, and ClusterError if there is no leader,
-    a node is down, or seeding fails.
-    """
+    """Run the drill and write its files; None if it was stopped before it began. Raises UsageError for an impossible
+    fault or user count, and ClusterError if there is no leader, a node is down, or seeding fails."""
     load = session.settings.drill_scenario
     refuse_writes(session.settings.read_only, (load.name,))
     rate = session.settings.rate or load.rate
@@ -206,7 +203,6 @@ class LoadedCluster:
 
 
 async def _drill_under_load(cluster: LoadedCluster, plan: DrillPlan, stop: asyncio.Event) -> DrillEnded:
-    """Start the load, run the rounds, and stop the load."""
     cluster.start_load()
     try:
         # Only a state under load can be steady; the probe's regular writes before that must not count.
@@ -219,7 +215,6 @@ async def _drill_under_load(cluster: LoadedCluster, plan: DrillPlan, stop: async
 
 
 def with_load_verdict(ended: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
-    """Return the drill's result with the results and verdict of its load added."""
     if load is None:
         return ended
     found = drill_load_reasons(load)

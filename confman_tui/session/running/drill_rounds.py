@@ -113,7 +113,7 @@ class _Rounds:
         self._log = host.tracker.log
         self._plan = plan
         self._counted_until: float | None = None
-        """Outages that had ended by then are in a round of the rolling restart, or came before it."""
+        """The end of the last write downtime that a round of the rolling restart has counted."""
 
     async def run(self, number: int) -> DrillRound:
         try:
@@ -208,7 +208,8 @@ class _Rounds:
                 self._host.tracker.cause(UNDONE_BY[cycle.fault.kind], cycle.node, DRILL_NAME)
 
     async def _wait_for_recovery(self, cycle: FaultCycle) -> NodeRecovery | None:
-        """Wait until the node has caught up and votes, or is overdue, and then for what its recovery cost."""
+        """Wait until the node has caught up and votes, or is overdue, and then until its impact on clients is
+        measured."""
         host, limit_s = self._host, cycle.limits.recovery_s
         if not await self._wait(lambda: not cycle.open or cycle.ended_at is not None, limit_s) and not host.stopping:
             why = host.tracker.injector.means.why_unsupported(UNDONE_BY[cycle.fault.kind])

@@ -29,7 +29,7 @@ MAX_UNCERTAINTY_S = 1.0
 MAX_UNCERTAINTY_SHARE = 0.4
 """The same limit as a share of the write downtime."""
 ALWAYS_ALLOWED_UNCERTAINTY_S = 0.3
-"""Retrying clients make pauses of this length anyway."""
+"""Uncertainty up to this is always accepted, because retrying clients pause for this long anyway."""
 WRITES_LAG_S = 0.3
 """Acknowledgements younger than this may not have been drained yet."""
 
@@ -61,7 +61,6 @@ def nodes_down(view: ClusterView) -> tuple[NodeView, ...]:
 
 
 def why_not_steady(view: ClusterView, writes: WriteStream, plan: DrillPlan, now: float) -> str:
-    """Return why the cluster's state is not steady; empty if it is."""
     names = short_names(node.node for node in view.nodes)
     for node in view.present:
         if node.state not in HEALTHY_STATES:
@@ -87,7 +86,6 @@ def why_not_steady(view: ClusterView, writes: WriteStream, plan: DrillPlan, now:
 
 
 def too_uncertain(election: Election) -> bool:
-    """Return whether too few writes were tried to measure the write downtime precisely."""
     allowed = max(ALWAYS_ALLOWED_UNCERTAINTY_S, MAX_UNCERTAINTY_SHARE * (election.without_writes_s or 0.0))
     return 2 * election.write_uncertainty_s > min(MAX_UNCERTAINTY_S, allowed)
 
@@ -101,11 +99,8 @@ def drill_verdict(
     stopped: bool = False,
     faults: Finding | None = None,
 ) -> tuple[str, list[ExitReason]]:
-    """Return the verdict as one sentence, and its reasons (none if the drill passed).
-
-    ``gone`` describes a node that went down by itself and stayed down. ``unrecovered`` counts the rounds in which
-    writes did not resume. ``faults`` says whether each fault took effect and each node recovered.
-    """
+    """Return the verdict as one sentence, and its reasons (none if the drill passed). ``gone`` describes a node that
+    failed by itself and stayed down; ``unrecovered`` counts the rounds in which writes did not resume."""
     progress, *parts = drill_metric_texts(rounds)
     limit, unchecked = limit_finding(rounds, plan, unrecovered), sum(not round_.judged for round_ in rounds)
     reasons = [finding.reason for finding in (faults, limit) if finding is not None and finding.reason is not None]
@@ -130,8 +125,7 @@ def drill_verdict(
 
 
 def limit_finding(rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered: int) -> Finding | None:
-    """Check that writes resumed within ``--max-unavailable``; an inconclusive round fails the limit. Returns None if
-    they resumed and there is no limit."""
+    """Check that writes resumed within ``--max-unavailable`` (inconclusive rounds fail); None if nothing to report."""
     limit, gaps, brief = plan.max_unavailable_s, downtimes(rounds), "unavailable too long"
     of_all = f"of {len(rounds)} rounds"
     if limit is None:

@@ -227,7 +227,6 @@ def _missing_target_text(step: FaultStep) -> str:
 
 
 def nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
-    """Return the nodes that a step's target means at present."""
     if step.peer:
         return _partition_ends(log, step)[:1]
     return _candidate_nodes(log, step)[: 1 if step.target == FOLLOWER else None]
@@ -291,7 +290,6 @@ async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIte
 
 
 async def wait_for_recovery(session: Session) -> None:
-    """After a run, wait until each node that is meant to come back has done so or is overdue."""
     tracker = session.cluster.incidents.tracker
     if (unsettled := tracker.unsettled()) and not session.stop_verifying.is_set():
         names = " and ".join(dict.fromkeys(tracker.injector.short_name(cycle.node) for cycle in unsettled))

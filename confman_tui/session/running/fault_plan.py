@@ -26,10 +26,7 @@ from confman_tui.systems.members import MAX_MEMBERS
 
 
 def check_faults(settings: Settings) -> None:
-    """Check the fault commands and the schedule before anything starts; in the TUI, any run may follow.
-
-    Raises UsageError for a wrong command or step, or for commands that the user has not confirmed.
-    """
+    """Check the fault commands and the schedule up front; raises UsageError if they are wrong or unconfirmed."""
     nodes, means = settings.demo_nodes, FaultMeans.of(vars(settings))
     if not settings.demo:
         urls = nodes_of(settings)
@@ -70,10 +67,8 @@ def _check_commands(settings: Settings, means: FaultMeans, nodes: Sequence[str])
 
 
 def faults_of_run(settings: Settings, *, nodes: int, demo: bool, ends_s: float | None) -> Schedule:
-    """Return one run's steps in order of time; none without ``--faults``. Raises UsageError for a wrong step.
-
-    ``ends_s`` is the run's end in seconds from its first request; None (unknown) leaves out random faults.
-    """
+    """Return one run's ``--faults`` steps in order of time; raises UsageError for a wrong step. ``ends_s`` is the run's
+    end in seconds from its first request; None (unknown) leaves out random faults."""
     if settings.faults is None:
         return ()
     means = FaultMeans.of(vars(settings), demo=demo)

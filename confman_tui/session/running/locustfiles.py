@@ -20,7 +20,6 @@ PROBE_S = 0.5
 
 
 def refuse_unsupported(plan: RunPlan, settings: Settings) -> None:
-    """Raise UsageError for settings that a locustfile can't follow, wherever they were set."""
     unsupported = {
         "--rate": plan.rate is not None,
         "--expect-workers": settings.expect_workers,

@@ -34,11 +34,8 @@ _STALLING = frozenset((FaultKind.PAUSE, *LINK_FAULTS))
 async def preflight(
     session: Session, plans: Sequence[RunPlan], *, fault: str | None = None, scheduled: bool = True
 ) -> None:
-    """Check all runs of an activity together (one plan per repeat), and raise the open-file limit for them.
-
-    ``fault`` is the kind that a drill injects; ``scheduled`` is whether ``--faults`` applies. Raises UsageError for too
-    many connections, too little quota, an impossible schedule, or members that contradict each other.
-    """
+    """Check an activity's runs (one plan per repeat) and raise the open-file limit. ``fault``: a drill's kind;
+    ``scheduled``: whether ``--faults`` applies. Raises UsageError for an unsafe or impossible run."""
     settings, cluster = session.settings, session.cluster
     await session.require_agreement()
     warnings: dict[str, None] = {}
@@ -87,7 +84,7 @@ def _unconfirmed_commands_error(session: Session, schedules: Sequence[Schedule])
 
 
 def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
-    """Refuse now what would be skipped during the run, whatever happens until then."""
+    """Raise UsageError now for steps that would certainly be skipped during the run."""
     membership = injector.log.view.membership
     voters = [url for url in membership.endpoints if membership.votes([url])]
     for step in schedule:

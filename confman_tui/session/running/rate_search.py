@@ -12,10 +12,8 @@ RESOLUTION = 1.05
 
 
 def next_rate(found: Capacity, start: int, ceiling: int) -> int | None:
-    """Return the rate to try next, at most ``ceiling`` if it is new; None when the search is complete.
-
-    Two trials that disagree get a third, so that one hiccup neither lowers nor raises the result.
-    """
+    """Return the next rate, at most ``ceiling`` if it is new; None when the search is complete. Two trials that
+    disagree get a third, so that one hiccup neither lowers nor raises the result."""
     low, failing = found.rps, found.failing
     if found.trials and found.pass_margin(last := found.trials[-1].rate) == 0 and last <= found.safe_rate:
         return last

@@ -125,11 +125,8 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
 
 
 async def run_scenario(session: Session, scenario: Scenario, step: SeriesStep | None = None) -> ScenarioResult | None:
-    """Run a scenario ``--repeat`` times on the same data; None if it was stopped before any run finished.
-
-    A step of a series is not compared with the scenario's previous result, nor does it replace it. Raises ClusterError
-    without a leader or if the data can't be reset, and UsageError for an impossible fault schedule.
-    """
+    """Run a scenario ``--repeat`` times on the same data; None if stopped before any run finished. A series step is not
+    compared with, and does not replace, the previous result. Raises ClusterError or UsageError."""
     plan = plan_for(session, scenario, step)
     name = scenario.name if plan.rate is not None else name_with_users(scenario.name, plan.users)
     kept = PreviousRun(effective_settings(session), name) if step is None else None
@@ -305,7 +302,6 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
 
 
 async def _finish_run(session: Session, run: ScenarioRun) -> ScenarioResult:
-    """Wait for the last writes after the load has ended, verify the run, and return its result."""
     cluster = session.cluster
     cluster.incidents.load_changed()
     cluster.monitor.observer.scrape_all()

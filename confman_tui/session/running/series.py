@@ -1,7 +1,5 @@
-"""Runs several scenarios in turn, series over users, rates or payloads, and the sweep over key counts.
-
-Each step is an ordinary run on the same data. After a stop, the finished steps count.
-"""
+"""Runs scenarios in turn, series over users, rates or payloads, and the key-count sweep. Each step is an ordinary run
+on the same data. After a stop, the finished steps count."""
 
 from __future__ import annotations
 
@@ -50,7 +48,6 @@ class SeriesSaver:
     """Collects a series' steps; saves and reports the series at its end, in every case."""
 
     def __init__(self, session: Session, series: RunSeries, manifest: Mapping[str, Any] | None = None) -> None:
-        """``manifest``: further fields of its ``run.json``."""
         self._manifest = manifest
         self._session = session
         self.series = series
@@ -83,8 +80,7 @@ class SeriesSaver:
 
 
 async def run_series(session: Session, names: Sequence[str]) -> tuple[ScenarioResult, ...]:
-    """Run scenarios in turn. Raises ClusterError without a leader or if seeding fails, and UsageError if there are more
-    users than the system allows connections."""
+    """Run scenarios in turn. Raises UsageError as `preflight` does, ClusterError without a leader or seeded data."""
     refuse_writes(session.settings.read_only, names)
     session.begin_activity()
     plans = [
@@ -109,11 +105,8 @@ async def run_series(session: Session, names: Sequence[str]) -> tuple[ScenarioRe
 
 
 async def _run_steps(session: Session, scenario: Scenario) -> None:
-    """Run one scenario at each number of users, rate or payload of the settings.
-
-    A writing scenario starts each run from the seeded data, because costs grow with the key count. For a reading one,
-    each payload step seeds values of that size. Finished steps are saved even after a ClusterError.
-    """
+    """Run one scenario at each user count, rate or payload. A writing scenario starts each run from the seeded data,
+    because costs grow with the key count. Finished steps are saved even after a ClusterError."""
     settings = session.settings
     session.check_volume(scenario_names=(scenario.name,))
     kind, wanted = _series_kind_and_values(settings)
@@ -214,11 +207,8 @@ async def run_sweep(session: Session) -> None:
 
 
 async def _sweep(session: Session) -> None:
-    """Measure each size in the tier's namespaces, removing a run's writes before the next, then reset the data.
-
-    Raises UsageError if the cluster has too many keys or a size needs too much memory. Finished steps are saved even
-    after a ClusterError.
-    """
+    """Measure each size, removing a run's writes before the next, then reset the data. Raises UsageError if the cluster
+    has too many keys or a size needs too much memory. Finished steps are saved even after a ClusterError."""
     settings = session.settings
     sizes = settings.entries
     length = settings.duration_s or DEFAULT_SWEEP_RUN_S
@@ -274,7 +264,6 @@ async def _fill_to(session: Session, size: int) -> int:
 
 
 def _with_key_count_note(result: ScenarioResult, size: int) -> ScenarioResult:
-    """Return the result, with a note if the key count in any of its runs differed from the step's size."""
     found = [run.entries_before for run in runs_of(result)]
     off = max(found, key=lambda entries: abs(entries - size))
     if abs(off - size) <= max(KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE * size):

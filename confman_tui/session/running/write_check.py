@@ -25,10 +25,8 @@ from confman_tui.settings.fault_kinds import ALL_FAULTS, CUT_OFF, REMOVES_NODE
 
 
 async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) -> Verification:
-    """Read the run's acknowledged writes back from every responding node, once lagging nodes have caught up.
-
-    The result names the nodes that are down or cut off. Rejected writes are remembered for `LateCheck`.
-    """
+    """Read the run's acknowledged writes back from every responding node, once lagging nodes have caught up. The result
+    names nodes that are down or cut off. Rejected writes are remembered for `LateCheck`."""
     cluster, settings, phantoms = session.cluster, session.settings, set[str]()
     log, violations = history.log, Violations()
     standing = _CatchUpStatus(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
@@ -107,7 +105,6 @@ class _CatchUpStatus:
         self._behind: tuple[LaggingNode, ...] = ()
 
     def update(self, view: ClusterView) -> tuple[LaggingNode, ...]:
-        """Update the status from a view, and return the nodes that are worth waiting for."""
         self._behind = self._catch_up.behind(view, self._fault_undone_at_by_node())
         return nodes_to_wait_for(
             self._behind, view.membership, self._faulted_nodes(view), view.at, self._wait_s, self._run_began
@@ -118,11 +115,11 @@ class _CatchUpStatus:
 
     def _faulted_nodes(self, view: ClusterView) -> set[str]:
         """Return the nodes with an active fault. A killed or paused node that responds was revived by someone else."""
-        standing = self._incidents.injector.active_faults()
-        from_leader = {end for one in standing if one.peer and view.leader in one.nodes for end in one.nodes}
+        active = self._incidents.injector.active_faults()
+        from_leader = {end for one in active if one.peer and view.leader in one.nodes for end in one.nodes}
         return {node for node in from_leader if node != view.leader} | {
             one.node
-            for one in standing
+            for one in active
             if one.kind in CUT_OFF or (one.kind in REMOVES_NODE and one.node not in view.responding)
         }
 

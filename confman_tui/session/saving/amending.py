@@ -26,10 +26,8 @@ class HoldsResults(Protocol):
 
 
 def add_late_phantoms(session: HoldsResults, run: ScenarioRun, keys: Sequence[BrokenKey]) -> None:
-    """Add late phantoms to the results and files of the run and of its series or drill.
-
-    With ``--repeat``, ``run`` is the last run, and its folder gets the phantoms of all.
-    """
+    """Add late phantoms to the results and files of the run and of its series or drill. With ``--repeat``, ``run`` is
+    the last run, and its folder gets the phantoms of all."""
     own = result_with_phantoms(run.own_result, keys) if run.own_result is not None else None
     for result in session.results:
         if result.name == run.stem:

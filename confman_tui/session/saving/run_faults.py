@@ -20,7 +20,7 @@ BY_SCHEDULE = "schedule"
 
 
 class RunFaults:
-    """The part of the fault log from the run's creation on, with the schedule. Used on the session's loop."""
+    """Collects the faults of one run, planned and requested, for its result. Used on the session's loop."""
 
     def __init__(self, injector: FaultInjector, schedule: Schedule = ()) -> None:
         self.schedule = schedule
@@ -43,7 +43,6 @@ class RunFaults:
         self._planned[request] = (step, planned_s)
 
     def note_missed(self, at: float, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
-        """Record a scheduled fault or undo that was not possible."""
         self._missed.append((at, kind, node, step, planned_s, why))
         if kind is step.kind:
             self.skipped.append(f"'{step}' was skipped: {why}")

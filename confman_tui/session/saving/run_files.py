@@ -1,8 +1,5 @@
-"""The files written during a run: its timeline, its latency logs, and Locust's CSV files.
-
-They are written to the run's folder (or else a hidden scratch folder), where they stay readable even if the run is
-killed, and are published in the output folder when complete.
-"""
+"""The files written during a run: timeline, latency logs and Locust's CSV files. They go to the run's folder (or a
+hidden scratch folder), stay readable if the run is killed, and are published in the output folder when complete."""
 
 from __future__ import annotations
 
@@ -90,7 +87,6 @@ class RunFiles:
         self._report_write_errors()
 
     def publish(self, outcome: RunOutcome) -> RunOutcome:
-        """Publish the complete files in the output folder; returns the outcome with their names."""
         self._report(outcome.file_error)
         targets = {} if self._is_step else {file: self._output_dir / file.name for file in outcome.files}
         if self._timeline_file is not None:

@@ -58,7 +58,7 @@ from confman_tui.settings.values import MAX_RATE, MIN_RATE
 from confman_tui.workloads.data.space import Space
 
 STOPS_WITHIN_S = 3.0
-"""How long writes may go on after the second that shows that they must end."""
+"""How long writes may go on after a sample has shown that the run must stop."""
 INTERRUPTED = ExitReason(EXIT_INTERRUPTED, "the program was ended while it ran", "interrupted")
 """The exit reason of a run during which the program was ended."""
 
@@ -187,7 +187,6 @@ class ScenarioRun:
             self._loop.call_soon_threadsafe(self.record_sample, sample)
 
     def record_sample(self, sample: SecondSample) -> None:
-        """Pass a second's sample to the files, the thresholds, the election meter and the front end."""
         view = self._monitor.view
         used = self._cluster.generator_monitor.latest
         self._cluster.generator_monitor.align(sample.end)
@@ -260,10 +259,8 @@ class ScenarioRun:
 
     @contextmanager
     def recording(self) -> Iterator[RunPlan]:
-        """Write samples to the timeline within this context, and yield the plan with the prefix of Locust's files.
-
-        The caller sets `outcome` inside; the files are published at the end. Write errors don't stop the run.
-        """
+        """Record samples within this context, and yield the plan with the prefix of Locust's files. The caller sets
+        `outcome` inside; the files are published at the end. Write errors don't stop the run."""
         names, at = (self.name, self.stem), self._clock()
         files = self._files = RunFiles(
             self.plan, self.settings, self.folder, names, self._monitor.nodes, at, self.report_unwritten
@@ -291,8 +288,8 @@ class ScenarioRun:
         ended_as_meant: bool = False,
         interrupted: bool = False,
     ) -> ScenarioResult:
-        """Build the run's result without saving it. ``registry`` is the tier's key file. ``ended_as_meant``: stopping
-        was the planned end of a run without a duration. ``interrupted``: the program was ended meanwhile."""
+        """Build the run's result without saving it. ``registry`` is the tier's key file. ``planned_stop``: stopping was
+        the planned end of a run without a duration. ``interrupted``: the program was ended meanwhile."""
         assert self.outcome is not None
         aborted = self._thresholds.aborted or self._quota_stop_reason
         outcome = self.outcome
@@ -349,10 +346,8 @@ class ScenarioRun:
         return tuple(NodeMetrics(node, activity) for node, activity in found.items() if activity is not None)
 
     def save(self, result: ScenarioResult, own: ScenarioResult | None = None, *, again: bool = False) -> ScenarioResult:
-        """Save the result of all repeats so far, and return it with its file names. Errors become notices.
-
-        ``own`` is this run's result alone, for its own folder, if that differs. ``again``: the result was saved before.
-        """
+        """Save the result of all repeats so far and return it with its file names; errors become notices. ``own`` is
+        this run's result alone, if that differs. ``again``: the result was saved before."""
         result = replace(result, run_id=self.folder.id if self.folder is not None else "")
         self.save_own_result(replace(own or result, run_id=result.run_id))
         reported = len(self._reported_errors)
@@ -366,7 +361,6 @@ class ScenarioRun:
         return result
 
     def _with_write_errors(self, result: ScenarioResult) -> ScenarioResult:
-        """Return the result with an exit reason for each file that could not be written."""
         unwritten = [ExitReason(EXIT_UNWRITTEN, text, "files not written") for text in sorted(self._reported_errors)]
         return replace(result, troubles=tuple(dict.fromkeys((*result.troubles, *unwritten))))
 

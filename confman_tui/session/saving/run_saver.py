@@ -88,7 +88,6 @@ class RunSaver:
     # -- runs
 
     def begin_run(self, run: ScenarioRun, *, number: int, runs: int) -> None:
-        """Create a run's folder just before its first users start."""
         self._end_run()
         parent = self._series.folder.id if self._series is not None else ""
         kind: RunKind = "drill" if run.name == DRILL_NAME else "step" if run.is_step else "scenario"
@@ -147,13 +146,11 @@ class RunSaver:
         )
 
     def close_series_recording(self) -> None:
-        """Finish the recording after the series' end was reported."""
         recording, self._series = self._series, None
         if recording is not None:
             self._close_recording(recording)
 
     def drop_series(self) -> None:
-        """Remove the folder of a series without any measured step."""
         recording, self._series = self._series, None
         if recording is not None:
             recording.close()

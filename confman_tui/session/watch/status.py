@@ -66,6 +66,5 @@ async def _observe(session: Session, cluster: ClusterConnection) -> ClusterHealt
 
 
 def status_text(health: ClusterHealth, width: int) -> str:
-    """Format the headline, the member table and the findings for a terminal of this width."""
     findings = [wrapped(f"{severity}: {text}", min(width, 100)) for severity, text in findings_table(health).rows]
     return "\n\n".join(filter(None, (health_headline(health), members_table(health).text(width), "\n".join(findings))))

@@ -44,7 +44,6 @@ def lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
 
 
 def last_line(session: WatchSession) -> dict[str, Any]:
-    """Return the ``ended`` object, which sums up the watch."""
     watched, now = session.watched, session.clock()
     return _line(
         now,

@@ -25,11 +25,10 @@ from confman_tui.settings import Settings
 from confman_tui.settings.setting import MONITORING
 
 LONGEST_ELECTION_S = 30.0
-"""Consul takes over 20 s with its default settings."""
+"""An upper bound for one election: Consul takes over 20 s with its default settings."""
 
 
 def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False) -> Session:
-    """Return a `WatchSession` for a monitoring command, else a `Session`."""
     kind = WatchSession if settings.command in MONITORING else Session
     return kind(settings, emit, make_demo, interactive=interactive)
 
@@ -79,8 +78,8 @@ class WatchSession(Session):
         return verdict_from_reasons((*self._threshold_reasons(), *self._health_reasons()))
 
     def _health_reasons(self) -> Iterator[ExitReason]:
-        """Yield failures for write-blocking alarms and contradicting members, and warnings for other health problems,
-        except for the steps of an election that has ended."""
+        """Yield failures for critical alarms and contradictions, and warnings for other problems except past
+        elections."""
         for seen in self.watched.health.seen:
             finding, word = seen.finding, seen.finding.kind.replace("_", " ")
             brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
@@ -113,7 +112,6 @@ class WatchSession(Session):
         return use.polls + use.scrapes + self._unlisted.requests
 
     def headline(self) -> str:
-        """Summarize in one line what was seen and how many requests that took."""
         return f"{watch_headline(self.watched, self.clock())}; {self.requests_sent():,} requests sent; {self.verdict}"
 
     async def close(self, *, within_s: float = CLEAN_WITHIN_S) -> None:

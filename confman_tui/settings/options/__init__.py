@@ -1,7 +1,5 @@
-"""Defines all settings as fields of `Settings`, in one module for each heading of ``--help``.
-
-Flags, environment variables, file keys, ``--help`` and ``--print-config`` are all derived from these fields.
-"""
+"""Defines all settings as fields of `Settings`, in one module for each heading of ``--help``. Flags, environment
+variables, file keys, ``--help`` and ``--print-config`` are all derived from these fields."""
 
 from __future__ import annotations
 
@@ -90,5 +88,5 @@ class Settings(
 SETTINGS: tuple[Setting, ...] = tuple(
     Setting(item.name, **item.metadata) for topic in Settings.__bases__ for item in fields(topic) if item.metadata
 )
-"""In the order of ``--help``."""
+"""All settings, in the order of ``--help``."""
 BY_NAME: dict[str, Setting] = {setting.name: setting for setting in SETTINGS}

@@ -25,7 +25,7 @@ class CheckOptions:
         listed=True,
         by_scenario=True,
     )
-    """As they were written, each once; `confman_tui.results.thresholds` parses them."""
+    """The thresholds as written, without duplicates; `confman_tui.results.thresholds` parses them."""
     strict: bool = _option(
         "--strict",
         LOAD_COMMANDS,

@@ -30,7 +30,7 @@ class DataOptions:
         "100,1000,5000,10000",
         listed=True,
     )
-    """Ascending, at least one."""
+    """The key count at each step of a sweep: ascending, at least one."""
     payload_bytes: int = _option(
         "--payload SIZE[,SIZE…]",
         LOAD_COMMANDS,
@@ -60,7 +60,7 @@ class DataOptions:
         many=True,
         listed=True,
     )
-    """Empty: those that the program seeds."""
+    """Empty: the namespaces that the program seeds."""
     read_only: bool = _option(
         "--read-only",
         BENCH_ONLY | {CAPACITY},

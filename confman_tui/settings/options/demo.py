@@ -53,7 +53,7 @@ class DemoOptions:
         values.ports,
         listed=True,
     )
-    """As many as there are nodes; empty: free ports are to be chosen; None: the usual ones if they are free."""
+    """One port per node; empty: any free ports; None: the default ports if they are free."""
     demo_election_timeout_ms: tuple[int, int] = _option(
         "--demo-election-timeout MS[-MS]",
         POLLING_COMMANDS | {DEMO},

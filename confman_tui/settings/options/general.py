@@ -36,4 +36,4 @@ class GeneralOptions:
         "--print-config", EVERY_COMMAND, "show the effective settings and where each comes from", flag_only=True
     )
     keys: Mapping[str, str]
-    """Per binding id, its keys, separated by commas, from the settings file."""
+    """The settings file's key bindings: comma-separated keys by binding ID."""

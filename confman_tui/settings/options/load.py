@@ -63,7 +63,7 @@ class RunOptions:
         values.ascending(values.integer(1, values.MAX_USERS), "1,10,50,100"),
         listed=True,
     )
-    """None: the scenario's own, or those of ``user_steps``."""
+    """None: the scenario's user count, or a series (``user_steps``)."""
     user_steps: tuple[int, ...]
     """Users of each step of a series, ascending, at least two; empty: no such series."""
     rate: float | None = _option(
@@ -120,7 +120,7 @@ class RunOptions:
         "length of a run, such as 30s, 2m or 1h (default: the scenario's; 5s in a sweep)",
         _run_length,
     )
-    """None: the scenario's own; in a series ``step_s``."""
+    """None: the scenario's duration or, in a series, ``step_s``."""
     step_s: float = _option(
         "--step TIME",
         BENCH_ONLY | {CAPACITY},

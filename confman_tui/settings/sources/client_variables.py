@@ -34,7 +34,7 @@ _SETTING_BY_VARIABLE = {
         "CONSUL_HTTP_TOKEN_FILE": "api-key",
     },
 }
-"""By system and variable. Of two variables for one setting, the later one wins."""
+"""Of two variables for one setting, the later one wins."""
 _UNSUPPORTED = {
     "etcd": {
         "ETCDCTL_DISCOVERY_SRV": "list the endpoints in ETCDCTL_ENDPOINTS",

@@ -24,24 +24,21 @@ class Rank(IntEnum):
 
 @dataclass(frozen=True, slots=True)
 class Origin:
-    """Where one value came from."""
-
     rank: Rank
     where: str
-    """In words: ``flag``, the variable's name, the file's path, ``default``."""
+    """The source as text: ``flag``, the variable's name, the file's path or ``default``."""
     text: str | None = field(repr=False)
-    """As it was written; None: not set."""
+    """The value as it was written; None: not set."""
 
 
 @dataclass(slots=True)
 class Draft:
-    """Values before they become `Settings`: they may still contradict one another."""
+    """The settings' values while they are resolved: they may still contradict one another."""
 
     command: str
     values: dict[str, Any]
-    """Per field of `Settings`."""
+    """By field name of `Settings`, whereas `origins` is by setting name."""
     origins: dict[str, Origin]
-    """Per setting's name."""
 
     def rank(self, name: str) -> Rank:
         return self.origins[name].rank

@@ -26,7 +26,7 @@ _CLUSTER_SPECIFIC = frozenset(
         *("allow-faults", *FAULT_COMMANDS),
     )
 )
-"""Settings that belong to the endpoints beside them, and must not be applied to another cluster."""
+"""Settings that belong to the endpoints in the same source, and must not be applied to another cluster."""
 
 
 def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, path: Path | None) -> _Layer:

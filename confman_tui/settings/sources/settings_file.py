@@ -24,8 +24,6 @@ _MAX_FILE_BYTES = 1024 * 1024
 
 @dataclass(frozen=True, slots=True)
 class FileSettings:
-    """The content of a settings file."""
-
     texts: Mapping[str, str] = field(default_factory=dict)
     """The values by setting, as a flag would have them."""
     keys: Mapping[str, str] = field(default_factory=dict)
@@ -40,7 +38,6 @@ def read(path: Path) -> FileSettings:
 
 
 def _normalise_keys(where: str, table: Mapping[str, object]) -> dict[str, object]:
-    """Respell each key as its flag. Raise UsageError for unknown and repeated keys."""
     named: dict[str, object] = {}
     for written, value in table.items():
         name = written.lower().replace("_", "-")

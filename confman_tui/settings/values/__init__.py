@@ -1,8 +1,5 @@
-"""Parsers of settings: sizes, times, counts, names. Flags, environment, settings file and dialogs all use them.
-
-Each parser takes the text and raises ValueError with the end of a sentence ("must be …", "is outside …"); the caller
-puts the setting's name before it.
-"""
+"""Parsers of sizes, times, counts and names, for flags, environment, settings file and dialogs. Each raises ValueError
+with the end of a sentence ("must be …"), before which the caller puts the setting's name."""
 
 from confman_tui.settings.values.input_text import closest, quote_input, replace_lookalikes, tidy
 from confman_tui.settings.values.locations import (

@@ -1,4 +1,4 @@
-"""Numbers as people write them: thousands, decimals, exponents, units, and lists of them."""
+"""Parses numbers as people write them: thousands, decimals, exponents, units and lists."""
 
 from __future__ import annotations
 
@@ -17,7 +17,6 @@ MAX_USERS = 100_000
 MIN_RATE, MAX_RATE = 0.5, 100_000.0
 """Requests per second of an open loop."""
 MAX_ENTRIES = 100_000
-"""The most keys that a sweep seeds."""
 MAX_SERIES_STEPS = 32
 
 # Left uncompiled: each is compiled when the first value of its kind is parsed.
@@ -34,10 +33,8 @@ _PER_SECOND = ("", "/s", "/ s", "/sec", "/second", "per second", "rps", "req/s",
 
 
 def number(text: str, *, whole: bool = False) -> Decimal | None:
-    """Parse ``1024``, ``1_024``, ``1 024``, ``1,024.5``, ``0,5`` or ``1e3``; None if the text is no number.
-
-    With ``whole``, the comma of ``1,024`` marks thousands. Raise ValueError if the text is ambiguous.
-    """
+    """Parse ``1024``, ``1_024``, ``1 024``, ``1,024.5``, ``0,5`` or ``1e3``; None if the text is no number. With
+    ``whole``, the comma of ``1,024`` marks thousands. Raise ValueError if the text is ambiguous."""
     if re.fullmatch(_PLAIN_NUMBER, text):
         if whole and re.fullmatch(r"(?a)[+-]?[1-9]\d{0,2}\.\d{3}", text):
             raise ValueError(
@@ -69,8 +66,6 @@ def _format_compact(text: str) -> str:
 
 
 def integer(low: int, high: int) -> Callable[[str], int]:
-    """Return a parser for whole numbers from ``low`` to ``high``."""
-
     def parse(text: str) -> int:
         value = number(tidy(text), whole=True)
         if value is None or value != value.to_integral_value():
@@ -83,8 +78,6 @@ def integer(low: int, high: int) -> Callable[[str], int]:
 
 
 def per_second(low: float, high: float, example: str) -> Callable[[str], float]:
-    """Return a parser for rates such as ``500``, ``0.5`` or ``500/s``."""
-
     def parse(text: str) -> float:
         amount, unit = split_unit(tidy(text))
         value = number(amount) if unit in _PER_SECOND else None

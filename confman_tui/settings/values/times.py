@@ -41,11 +41,8 @@ def _parse_duration(text: str, bare: str = "") -> Decimal | None:
 def seconds(
     low: float, high: float, allowed: str, *, bare: Literal["s", "ms"] = "s", zero: bool = False
 ) -> Callable[[str], float]:
-    """Return a parser of durations such as ``30``, ``500ms`` or ``1m30s`` into seconds from ``low`` to ``high``.
-
-    ``allowed`` describes the range in errors, ``bare`` is the unit of a number alone, and 0 is valid only with
-    ``zero``.
-    """
+    """Return a parser of durations (``30``, ``500ms``, ``1m30s``) into seconds from ``low`` to ``high``. ``allowed``
+    describes the range in errors, ``bare`` is the unit of a number alone, and 0 is valid only with ``zero``."""
 
     def parse(text: str) -> float:
         found = _parse_duration(tidy(text), bare)

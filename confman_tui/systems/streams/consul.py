@@ -19,7 +19,7 @@ from confman_tui.systems.streams.interface import (
 )
 
 _MODES = {"": "&stale", "stale": "&stale", "default": "", "consistent": "&consistent"}
-"""By ``--consistency``. Only a stale query is served by the member that gets it; others go to the leader."""
+"""Only a stale query is served by the member that receives it; others go to the leader."""
 
 
 class ConsulStreams:
@@ -28,7 +28,7 @@ class ConsulStreams:
     every_event = False
     limits_connections = True
     max_watchers = 64
-    """Each takes one of the 200 connections that an agent allows per client address."""
+    """Each watcher takes one of the 200 connections that an agent allows per client address."""
     ttl_s = 10
     ttl_range_s = (10, 3600)
 

@@ -16,8 +16,6 @@ MALFORMED = (ValueError, LookupError, TypeError, AttributeError, OverflowError, 
 
 
 class Response(NamedTuple):
-    """An HTTP status and a body."""
-
     status: int
     body: bytes
 
@@ -78,8 +76,7 @@ class Streams(Protocol):
     def put(self, key: str, number: int) -> Call[int]:
         """Set a key, and return the revision of that write."""
 
-    def watch(self, key: str, after: int, consistency: str) -> Request:
-        """Build a request that watches a key for changes after a revision."""
+    def watch(self, key: str, after: int, consistency: str) -> Request: ...
 
     def changes(self, response: Response) -> Changes:
         """Parse one message of a watch. Raises one of `MALFORMED`."""
@@ -91,7 +88,7 @@ class Streams(Protocol):
         """Renew a lease, and return its TTL in seconds; 0 if the server does not know it."""
 
     def check(self, lease: GrantedLease, key: str) -> Call[LeaseState]:
-        """Ask a quorum whether a lease exists. It may write ``key`` to find out."""
+        """Check with a quorum whether a lease exists, which may write ``key``."""
 
     def granted(self, run: int, serials: int) -> Call[list[str]]:
         """Return the IDs of all leases that a run may have created with serial numbers below ``serials``."""

@@ -19,7 +19,7 @@ class HistoryActions(BaseApp):
         # imported here, so that the program's start does not wait for it
         from confman_tui.tui.run_history.history_screen import HistoryCallbacks, HistoryScreen
 
-        self.clear_notifications()  # notes would cover its first rows
+        self.clear_notifications()  # toasts would cover its first rows
         host = HistoryCallbacks(self.toast, lambda: why_history_unavailable(self.state), self._replay)
         self.push_screen(HistoryScreen(RunStore(self.options.output_dir), self.renderer, host))
 

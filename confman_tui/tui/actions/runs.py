@@ -57,8 +57,6 @@ class RunActions(BaseApp):
         self.session.change_rate(1 / RATE_STEP)
 
     def action_capacity(self) -> None:
-        """Search for the highest rate that meets a threshold."""
-
         def on_chosen(choice: CapacityChoice | None) -> None:
             if choice is not None:
                 self._last_search = choice
@@ -74,7 +72,7 @@ class RunActions(BaseApp):
         self.push_screen(CapacityDialog(offered, self._last_search or first, options.max_rate), on_chosen)
 
     def action_sweep(self) -> None:
-        """Ask for key counts, and measure at each in turn."""
+        """Prompt for key counts, and measure at each in turn."""
 
         def on_chosen(sizes: tuple[int, ...] | None) -> None:
             if sizes is not None:
@@ -92,7 +90,6 @@ class RunActions(BaseApp):
         return f" The tier seeds {keys}; {self.shown_key('put_back')} removes what runs have written since."
 
     def confirm_seeding(self, volume: Volume) -> None:
-        """Ask the user to confirm seeding this much data and, if confirmed, restart the run that needs it."""
         facts = (f"This writes {volume}.", "Each node keeps all of it in memory and on its disk.")
 
         def on_answer(agreed: bool | None) -> None:
@@ -102,7 +99,6 @@ class RunActions(BaseApp):
         self.push_screen(ConfirmDialog("seed this much data?", facts, "", "seed it"), on_answer)
 
     def action_put_back(self) -> None:
-        """Reset the data to the seeded state."""
         self.session.reset_data()
 
     def action_choose_run(self) -> None:
@@ -113,7 +109,6 @@ class RunActions(BaseApp):
         self.push_screen(ChoiceDialog("run", "", tuple(choices)), self._run_chosen)
 
     def action_leftovers(self) -> None:
-        """Remove the data that earlier runs left in the cluster."""
         self.session.remove_leftovers()
 
     def action_retry(self) -> None:

@@ -9,7 +9,6 @@ from confman_tui.tui.base_app import BaseApp, Panes
 from confman_tui.tui.screens.event_list import EventsDialog
 
 SCROLL = 0.25
-"""Share of the time window that one scroll step covers."""
 
 
 def preserve_svg_spaces(svg: str) -> str:
@@ -35,7 +34,6 @@ class ViewActions(BaseApp):
         self.dashboard.switch_graph()
 
     def action_percentiles(self) -> None:
-        """Toggle p95 and the maximum in the latency graph."""
         self.dashboard.toggle_percentiles()
 
     def action_zoom_in(self) -> None:
@@ -78,7 +76,7 @@ class ViewActions(BaseApp):
     def action_filter(self) -> None:
         """Narrow the event log to the next topic; where there is no room for the log, open it as a dialog."""
         if not self.key_context().log_shown:
-            self.clear_notifications()  # notes would cover the log, which holds the same texts
+            self.clear_notifications()  # toasts would cover the log, which holds the same texts
             self.push_screen(EventsDialog(self.state, self.options.clock, self.shown_key("filter")))
             return
         pane = self.dashboard.log_pane
@@ -93,7 +91,6 @@ class ViewActions(BaseApp):
         self.copy(chosen.plain, chosen.plain)
 
     def action_picture(self) -> None:
-        """Save a screenshot as SVG."""
         stamp = datetime.fromtimestamp(self.options.clock()).strftime("%Y%m%d-%H%M%S")
         target = self.options.output_dir / f"screen-{stamp}.svg"
         try:

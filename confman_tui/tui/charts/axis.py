@@ -9,8 +9,7 @@ from dataclasses import dataclass, replace
 SPANS: tuple[float, ...] = (15.0, 30.0, 60.0, 120.0, 300.0, 600.0)
 
 _STEPS = {15.0: 0.5, 30.0: 1.0, 60.0: 2.0, 120.0: 4.0, 300.0: 10.0, 600.0: 20.0}
-"""Seconds by which a live axis advances, by window length. Shifting a graph rewrites all of it on the terminal, so the
-axis moves in a few large steps."""
+"""Seconds by which a live axis advances, by window length; large, since each shift rewrites the graph."""
 
 
 MARGIN = 0.02
@@ -165,7 +164,6 @@ class TimeWindow:
         return True
 
     def _unfit(self, span: float) -> None:
-        """Switch to a window of ``span`` seconds that ends where the fitted run ends."""
         assert self._fitted is not None
         self._span, self._end, self._fitted = span, self._fitted[2], None
 

@@ -1,5 +1,4 @@
-"""Draws one graph with plotext, as rows of (text, style number). Runs in the renderer process only. Uses as few points
-as possible, because their number decides what a graph costs."""
+"""Draws one graph with plotext, in the renderer process. Uses few points, since they decide the cost."""
 
 from __future__ import annotations
 
@@ -13,13 +12,12 @@ from confman_tui.tui.charts.spec import BAND_LABEL, Band, GraphSpec, Layer, Mark
 
 _SGR = re.compile(r"\x1b\[([0-9;]*)m")
 _BAND_GLYPH = "▒"
-"""Differs from the block that fills an area, so that the two can be told apart without colour."""
+"""Differs from the block that fills an area, so that a band is recognizable without colour."""
 _FIRST_STYLE_COLOR = 16
 """plotext carries style numbers as entries of the 256-colour palette, starting here; lower ones are theme colours."""
 
 
 def draw(spec: GraphSpec) -> Rows:
-    """Draw one graph. The rows' style numbers are indexes into `GraphSpec.roles`."""
     styles = {role: number for number, role in enumerate(spec.roles())}
     plotext.terminal.limit(False, False)
     figure = plotext.figure
@@ -66,7 +64,6 @@ def _y_limits(spec: GraphSpec) -> tuple[float, float]:
 
 
 def _canvas_size(spec: GraphSpec) -> tuple[int, int]:
-    """Return the columns and rows inside the axes."""
     left = max((len(text) for _, text in spec.y_ticks), default=0)
     right = max((len(text) for _, text, _ in spec.right), default=0)
     return max(spec.width - left - 1 - right, 1), max(spec.height - 1 - bool(spec.x_ticks), 1)

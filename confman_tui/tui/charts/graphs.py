@@ -24,7 +24,7 @@ from confman_tui.tui.history.history import History
 from confman_tui.tui.history.moments import WARMUP
 
 MAX_POINTS = 120
-"""Per series: more would cost time without showing more."""
+"""The maximum per series: more points would cost time without showing more."""
 _BUCKETS = (1.0, 2.0, 3.0, 5.0, 10.0, 30.0)
 
 
@@ -68,7 +68,6 @@ class TimePlot:
 
     def __init__(self) -> None:
         self.legend: tuple[LegendItem, ...] = ()
-        """The legend of the last spec, which is displayed outside the graph."""
         self.seconds_per_point = 1.0
         self.names: Mapping[str, str] = {}
         self._view: object = None
@@ -82,7 +81,6 @@ class TimePlot:
         self._view = None
 
     def _view_changed(self, axis: TimeAxis) -> bool:
-        """Return whether the user has zoomed or scrolled since the last call."""
         anew, self._view = axis.view_key != self._view, axis.view_key
         return anew
 
@@ -122,7 +120,6 @@ class TimePlot:
         return spec
 
     def _name_scenarios(self, spec: GraphSpec, axis: TimeAxis, history: History, columns: int) -> None:
-        """Label the start of each scenario, where there is room beside other labels and before the next mark."""
         spans = history.scenarios(axis.start, axis.end)
         starts = [(label_start(mark, axis.span, columns), len(mark.label)) for mark in spec.marks if mark.label]
         taken = sorted([mark.x for mark in spec.marks] + [span.start - axis.start for span in spans])

@@ -27,7 +27,6 @@ class Grid:
         return self.start + self.cells * self.cell_s
 
     def cell(self, at: float) -> int:
-        """Return the cell that contains this time; it may lie outside the grid."""
         return math.floor((at - self.start) / self.cell_s + 1e-6)
 
     def middle(self, cell: int) -> float:

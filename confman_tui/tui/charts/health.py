@@ -13,7 +13,7 @@ from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
 
 _MAX_NODES = 5
-"""Nobody could follow more lines."""
+"""More lines than this would be unreadable."""
 
 
 class HealthPlot(TimePlot):

@@ -19,8 +19,7 @@ _MIN_MS = 5.0
 
 
 class HeartbeatPlot(TimePlot):
-    """The slowest heartbeat round and each node's slowest WAL fsync between two scrapes, in ms on a log axis. The value
-    is a histogram bucket's upper bound, or a summary's p99."""
+    """The slowest heartbeat round and WAL fsync per scrape (a bucket's bound, or a p99), in ms on a log axis."""
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
         found = {
@@ -33,7 +32,7 @@ class HeartbeatPlot(TimePlot):
             Line(member_role(place), f"fsync{p99} {name_of(node, self.names)}", _peak_segments(spans, "flushes", axis))
             for place, (node, spans) in enumerate(found.items())
         ]
-        # the heartbeats last, so that no flush hides them
+        # the heartbeats last, so that no fsync line hides them
         return self._log_ms_spec([*flushes, Line("good", f"heartbeat{p99}", beats)], axis, history, width, height)
 
 

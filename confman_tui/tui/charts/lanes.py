@@ -50,7 +50,6 @@ class Lanes:
         *,
         reads: bool = True,
     ) -> list[Row]:
-        """Return rows of ``width`` cells: nodes, writes, reads and terms. ``cursor`` is a cell to highlight."""
         labels = label_width(names, width)
         grid = Grid.of(axis, max(width - labels, 1))
         lines = [(fit_label(names.get(node, node), labels), *_node_lane(grid, history, node)) for node in history.nodes]

@@ -11,15 +11,13 @@ from confman_tui.tui.history.history import History
 
 
 def term_mark(x: float, term: int | None, role: str) -> MarkSpec:
-    """Return the mark of a leader change, labelled with its term if that is known."""
     if term is None:
         return MarkSpec(x, "", role)
     return MarkSpec(x, f"term {term}", role, shorter=(f"term {term}", f"T{term}", str(term)))
 
 
 def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int) -> None:
-    """Add a band for each period without a leader or writes, labelled with its length inside or, if too narrow, at the
-    top. A period too short to count as an outage gets no label."""
+    """Add a band for each period without a leader or writes, labelled with its length if it is an outage."""
     for begin, end, whole in history.account.interruptions(axis.start, axis.end, axis.now):
         band = Band(
             round(begin - axis.start, 3),

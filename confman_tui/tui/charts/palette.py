@@ -1,9 +1,6 @@
-"""Colours and glyphs of Raft terms, node states and failure causes. A role is the name of a colour's purpose.
-
-Green means success, amber a warning, red a failure or write downtime, blue and violet one percentile each. Terms
-alternate between two neutral shades. Neighbouring colours also differ for people with deuteranopia or protanopia, and
-nothing is shown by colour alone.
-"""
+"""Colours and glyphs of Raft terms, node states and failure causes; a role names a colour's purpose. Green is success,
+amber a warning, red a failure or write downtime, blue and violet percentiles. Neighbouring colours also differ with
+deuteranopia or protanopia, and nothing is shown by colour alone."""
 
 from __future__ import annotations
 
@@ -78,7 +75,6 @@ FAULT_UNDONE_GLYPH = "⚐"
 
 
 def term_color(term: int | None, dark: bool = True) -> str:
-    """Return a term's shade as ``#rrggbb``: one for even terms, one for odd terms, a third for no term."""
     if term is None:
         return "#8a8f98" if dark else "#6b7078"
     colors = _TERMS_DARK if dark else _TERMS_LIGHT
@@ -86,17 +82,14 @@ def term_color(term: int | None, dark: bool = True) -> str:
 
 
 def term_role(term: int | None) -> str:
-    """Return the colour role of a Raft term. There are only as many roles as shades."""
     return "term -" if term is None else f"term {term % len(_TERMS_DARK)}"
 
 
 def member_role(place: int) -> str:
-    """Return the colour role of a member's line, by its index in the member table."""
     return f"member-{place % 5}"
 
 
 def role_colors(dark: bool = True) -> dict[str, str]:
-    """Return each role's colour as ``#rrggbb``, for a dark or a light background."""
     if dark:
         return {
             "axis": "#5f6773",

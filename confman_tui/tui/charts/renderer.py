@@ -1,6 +1,5 @@
-"""The process that draws graphs: reads specs from standard input and writes their rows to standard output. Drawing in
-the TUI's process would delay the load, which runs on a thread there. The renderer runs at low priority and ends when
-its standard input is closed, so it never outlives the program."""
+"""The low-priority process that draws graphs, since drawing in the TUI's process would delay the load. It reads specs
+from stdin, writes rows to stdout, and ends when stdin closes, so it never outlives the program."""
 
 from __future__ import annotations
 

@@ -30,7 +30,7 @@ class _Request:
     spec: GraphSpec
     on_drawn: OnDrawn
     deaths: int = 0
-    """How many renderers died while drawing this graph."""
+    """How many renderer processes died while drawing this graph."""
 
 
 @dataclass(slots=True)
@@ -83,8 +83,7 @@ class ChartRenderer:
         return not self._sent and not self._waiting
 
     def request(self, key: str, spec: GraphSpec, on_drawn: OnDrawn, *, deaths: int = 0) -> None:
-        """Request a graph for the widget ``key``; ``on_drawn`` gets its rows later, on this loop. ``deaths`` is how
-        many renderers have died while drawing this graph."""
+        """Request a graph for the widget ``key``; ``on_drawn`` gets its rows later, on this loop."""
         if self._closed:
             return
         request = self._waiting[key] = _Request(key, spec, on_drawn, deaths)
@@ -125,7 +124,6 @@ class ChartRenderer:
         return batch
 
     def cancel(self, key: str) -> None:
-        """Drop this widget's waiting request, and discard its graph in progress."""
         self._waiting.pop(key, None)
         for request, _rows in self._batch.drawn if self._batch is not None else ():
             if request.key == key:
@@ -150,7 +148,6 @@ class ChartRenderer:
         self._drop_child()
 
     def _spawn_later(self) -> None:
-        """Start a child now, or once the restart gap has passed."""
         # A renderer that keeps dying is only retried now and then.
         restart_gap_s = self._restart_gap_s * 2 ** min(self._deaths, 4)
         left = self._last_start + restart_gap_s - time.monotonic()
@@ -230,7 +227,7 @@ class ChartRenderer:
         child, self._child = self._child, None
         if child is not None:
             child.pipe.close()
-            # without a grace period: it holds nothing of value, and the screen must not wait
+            # without a grace period: it has nothing to save, and the TUI must not wait
             child.process.end(0.0)
 
     def _notice(self, text: str) -> None:

@@ -12,7 +12,7 @@ from confman_tui.tui.charts.spec import GraphSpec, Layer, MarkSpec
 from confman_tui.tui.charts.ticks import headroom
 
 Y_AXIS_WIDTH = 5
-"""Width of the value labels and the axis: constant, so that the picture does not shift sideways."""
+"""Width of the value labels and the axis: constant, so that the graph does not shift sideways."""
 RIGHT_LABELS_MIN_WIDTH = 46
 LegendItem = tuple[str, str, str]
 """(glyph, text, colour role)."""
@@ -43,7 +43,6 @@ def spec_of(graph: Graph, width: int, height: int) -> GraphSpec:
 
 
 def legend_of(graph: Graph) -> tuple[LegendItem, ...]:
-    """Return a legend item for each named line, with a glyph that resembles the line."""
     glyphs = {"area": "█", "bars": "█", "dots": "•"}
     named = [line for line in graph.lines if line.name]
     return tuple(
@@ -102,7 +101,6 @@ def _bars(xs: Sequence[float], ys: Sequence[float], spec: GraphSpec) -> tuple[li
 
 
 def _right_labels(lines: Sequence[Line], spec: GraphSpec, rows: int) -> list[tuple[float, str, str]]:
-    """Return (y, text, role) labels: the last word of each line's name, near its end, one per row."""
     y = Axis(spec.y_low, spec.y_high, log=True)
     ends = [(max(filter(None, line.points))[1], line) for line in reversed(lines)]
     ends = sorted(ends, key=lambda end: -end[0])[-rows:]

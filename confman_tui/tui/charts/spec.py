@@ -8,7 +8,6 @@ from typing import Literal
 import msgspec
 
 BAND_LABEL = "band bold reverse"
-"""The colour role of the label inside a band."""
 
 LayerKind = Literal["area", "line", "points", "columns"]
 
@@ -22,7 +21,7 @@ class Layer(msgspec.Struct, array_like=True):
     runs: list[tuple[list[float], list[float]]]
     """(xs, ys) of each stretch without a gap; x in seconds from the axis' start, y in the axis' unit."""
     glyph: str = ""
-    """One cell; empty: Braille dots or, for areas and heavy lines, half blocks."""
+    """The character of each point; if empty, Braille dots or, for areas and heavy lines, half blocks."""
     heavy: bool = False
 
 
@@ -83,7 +82,6 @@ class GraphSpec(msgspec.Struct):
     marks: list[MarkSpec] = []
 
     def roles(self) -> list[str]:
-        """Return the graph's colour roles in a fixed order; the rows' style numbers are indexes into this list."""
         names = ["axis", "text", "band", BAND_LABEL, "dim"]
         names += [layer.role for layer in self.layers]
         names += [role for _, _, role in self.right]

@@ -1,5 +1,4 @@
-"""Turns rows of text and style numbers into Textual's strips, and finds the cells that changed. Textual rewrites whole
-regions; reporting only the changed spans keeps the terminal's traffic small."""
+"""Turns rows of text and style numbers into Textual strips, and finds changed cells to cut terminal traffic."""
 
 from __future__ import annotations
 
@@ -16,7 +15,7 @@ Row = Sequence[str | int]
 _MAX_JOINED_GAP = 6
 """Unchanged cells that are written anyway, because moving over them costs as many bytes."""
 _BLOCK = 8
-"""Cells that are compared at once: most rows change in a few."""
+"""Number of cells that are compared at once: most rows change in only a few cells."""
 
 
 def to_strip(row: Row, styles: Sequence[Style], width: int) -> Strip:
@@ -69,7 +68,6 @@ def changed_spans(old: Row, new: Row) -> Iterator[tuple[int, int]]:
 
 
 def _cells(row: Row) -> tuple[str, str]:
-    """Return a row's characters, and a string with one character per cell that encodes its style."""
     texts = [str(text) for text in row[::2]]
     return "".join(texts), "".join([chr(int(style)) * len(text) for text, style in zip(texts, row[1::2], strict=True)])
 

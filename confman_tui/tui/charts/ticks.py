@@ -45,7 +45,6 @@ class LinearScale:
         self.top, self._small_since = 0.0, None
 
     def fit(self, highest: float, max_steps: int, now: float) -> float:
-        """Return the axis' top to draw with now, given the highest visible value."""
         wanted, _ = linear_top(highest, max_steps)
         if wanted >= self.top or self.top == 0:
             self.top, self._small_since = wanted, None
@@ -72,7 +71,6 @@ class LogScale:
         self._wide_since = None
 
     def fit(self, lowest: float, highest: float, now: float) -> tuple[float, float]:
-        """Return the axis' (low, high) to draw with now."""
         wanted = Axis.log_around((lowest, highest))
         low, high = wanted.low, wanted.high
         if self.high == 0:

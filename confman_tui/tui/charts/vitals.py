@@ -23,7 +23,6 @@ class Vital:
     title: str
     values: Callable[[ClusterHealth], Mapping[str, float | None]]
     reported: Callable[[ClusterHealth], bool]
-    """Returns whether the system reports this metric."""
     empty_text: str = "no data in this period"
     min_top: float = 1.0
     """The axis reaches at least this value, so that noise stays flat."""

@@ -8,7 +8,7 @@ from copy import copy
 from confman_tui.cluster.health.model import ClusterHealth
 
 RECENT = 900
-"""How many assessments are all retained: about 15 minutes."""
+"""Number of recent assessments that are retained without thinning: about 15 minutes."""
 OLDER, OLDER_EVERY_S = 2880, 30.0
 """Before the recent assessments, one is retained every 30 s, for a day."""
 

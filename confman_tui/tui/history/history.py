@@ -1,5 +1,4 @@
-"""Records the session's events for the timeline and the graphs, with bounded memory. Times are epoch seconds on the
-program's steady clock. A run's files have every sample; here, old ones are merged."""
+"""Records the session's events for the charts, merging old ones. Times are epoch seconds (steady clock)."""
 
 from __future__ import annotations
 
@@ -21,7 +20,6 @@ from confman_tui.tui.history.reads import ReadStore
 from confman_tui.tui.history.samples import SampleStore, merge_buckets
 
 HEALTH_S = 600
-"""For how many seconds each node's slowest poll is retained."""
 
 
 @dataclass(slots=True)
@@ -46,7 +44,6 @@ class History:
         self._samples = SampleStore()
         self._acks = AckStore()
         self.reads = ReadStore()
-        """The results of the read check."""
         self.metrics = MetricsHistory()
         self.streaming = (False, False)
         """Whether the latest run has watchers, and whether it has leases."""
@@ -147,7 +144,6 @@ class History:
         return [(float(at), worst) for at, worst in health.worst_by_second if worst is not None and start <= at < end]
 
     def samples(self, start: float, end: float, seconds: float = 1.0) -> list[SecondsBucket]:
-        """Return the samples of this period, merged into buckets of at least ``seconds`` seconds."""
         found = self._samples.between(start, end)
         return found if seconds <= 1.0 else merge_buckets(found, seconds)
 
@@ -158,7 +154,6 @@ class History:
         return tuple(span for span in self._scenarios if span.start < end and (span.end is None or span.end > start))
 
     def warmups(self, start: float, end: float, now: float) -> list[tuple[float, float]]:
-        """Return (start, end) of the warm-ups that overlap this period, up to ``now``."""
         return [
             (span.start, min(now, span.end))
             for span in self.scenarios(start, end)
@@ -166,7 +161,6 @@ class History:
         ]
 
     def moment(self, at: float, now: float) -> Moment:
-        """Return the state of cluster and load at the time ``at``, as far as it is known."""
         roles = self.account.roles
         # Between two polls, the last one still applies.
         known = roles.known_until is not None and at <= roles.known_until + 1.0

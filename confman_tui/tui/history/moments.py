@@ -33,7 +33,6 @@ class Moment:
     acks_per_s: float
     """Acknowledged writes in the second around the moment."""
     bucket: SecondsBucket | None
-    """The sample that covers the moment, if a scenario ran."""
     outage: Outage | None
     faults: tuple[Fault, ...]
     """The faults within half a second of the moment."""

@@ -47,7 +47,6 @@ class ReadStore:
         return clone
 
     def per_cell(self, start: float, width: float, cells: int) -> list[ReadCounts]:
-        """Return the reads in each cell of ``width`` seconds from ``start``."""
         found = [store.per_cell(start, width, cells) for store in self._stores]
         return [ReadCounts(*counts) for counts in zip(*found, strict=True)]
 

@@ -24,7 +24,6 @@ FAULTS_NOT_ALLOWED = (
 
 
 WRITING_ACTIONS = frozenset(action.id for action in ACTIONS if action.section in ("Load", "Elections"))
-"""The load and election actions, which read-only monitoring refuses."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +42,6 @@ class KeyContext:
 
 
 def why_unavailable(action: str, context: KeyContext) -> str | None:
-    """Return a sentence for the user that says why ``action`` is unavailable now, or None if it is available."""
     state = context.state
     if context.quitting:
         return None if action == "quit" else f"Quitting; {shown_key('quit', state.keymap)} quits at once."
@@ -200,7 +198,6 @@ def followers(state: UiState) -> tuple[str, ...]:
 
 
 def fault_kinds(state: UiState, node: str) -> tuple[FaultKind, ...]:
-    """Return the faults that make sense for ``node`` in its present state."""
     last = state.last_fault.get(node)
     if last is not None and last.kind is FaultKind.PAUSE:
         return (FaultKind.RESUME, FaultKind.KILL)

@@ -12,13 +12,11 @@ from confman_tui.tui.keys.table import ACTIONS, LIVE, RUN_PREFIX, Action, KeyTab
 from confman_tui.tui.node_names import name_of
 
 WhyNot = Callable[[str, KeyContext], str | None]
-"""Returns why an action is unavailable now, or None if it is available."""
 CHOOSE_RUN = "choose_run"
 """The action of the key bar's entry for all scenarios: it lets the user choose which to run."""
 
 
 def label(action: Action, context: KeyContext) -> str:
-    """Return the action's label in the key bar, which can depend on the context."""
     if action.id == "pause":
         paused = context.state.nodes_with_fault(frozenset({FaultKind.PAUSE}))
         return f"resume {name_of(paused[0], context.state.names)}" if paused else action.label
@@ -41,14 +39,12 @@ class KeyHint:
     label: str
     rank: int
     action: str
-    """The action of a click; `CHOOSE_RUN` for the entry of all scenarios."""
     tooltip: str
 
 
 def hints(
     context: KeyContext, keymap: Mapping[str, str], table: KeyTable = LIVE, why_not: WhyNot = why_unavailable
 ) -> tuple[KeyHint, ...]:
-    """Return the key bar's entries for the available actions, in order."""
     grouped = {action: ids for ids, _ in table.groups for action in ids}
     words = dict(table.groups)
     done: set[tuple[str, ...]] = set()

@@ -18,9 +18,8 @@ _KEY_NAMES = {key.value for key in Keys} | set(KEY_NAME_REPLACEMENTS.values()) |
 
 
 def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
-    """Return the keymap, plus an empty key for each action whose default key the user gave to another action. The
-    user's keys win, since a default may have come with a later version. Raises `UsageError` for an unknown action, an
-    unknown key, or one key for two actions."""
+    """Return the keymap, with defaults that the user reassigned emptied (a default may be newer than the settings).
+    Raises `UsageError` for an unknown action or key, or one key for two actions."""
     for action, keys in keymap.items():
         if action not in BY_ID:
             known = ", ".join(sorted(BY_ID))
@@ -46,7 +45,6 @@ def _split(keys: str) -> list[str]:
 
 
 def _canonical_name(key: str) -> str:
-    """Return ``plus`` for ``+``, and so on."""
     if len(key) == 1 and not key.isalnum():
         name = unicodedata.name(key, key).lower().replace("-", "_").replace(" ", "_")
         return KEY_NAME_REPLACEMENTS.get(name, name)

@@ -6,7 +6,6 @@ from confman_tui.tui.keys.table import ACTIONS, display
 
 
 def listing() -> str:
-    """Return the table of action IDs, default keys and descriptions. IDs with a dot are quoted, as TOML needs."""
     rows = [(f'"{a.id}"' if "." in a.id else a.id, _key(a.key), a.help) for a in ACTIONS]
     ids, keys = (max(len(row[column]) for row in rows) for column in (0, 1))
     lines = [
@@ -24,6 +23,5 @@ def listing() -> str:
 
 
 def _key(key: str) -> str:
-    """Return a key's name in the settings file, followed by its displayed form if that differs."""
     shown = display(key)
     return key if shown.lower() == key else f"{key} ({shown})"

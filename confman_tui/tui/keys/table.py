@@ -1,5 +1,4 @@
-"""The table of all keys, from which bindings, palette, key bar and help are made. The actions' code is in
-`tui/actions`. A replay has its own table, `confman_tui.tui.replay.keys`."""
+"""The table of all keys, from which bindings, palette, key bar and help are made. A replay has its own."""
 
 from __future__ import annotations
 
@@ -176,5 +175,4 @@ def display(key: str) -> str:
 
 
 def shown_key(action: str, keymap: Mapping[str, str]) -> str:
-    """Return a dashboard action's key as it is displayed; ``keymap`` is the settings file's."""
     return display(keymap.get(action, BY_ID[action].key))

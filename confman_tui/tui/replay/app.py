@@ -27,9 +27,9 @@ from confman_tui.tui.state.ui_state import UiState
 
 FEED_S = 0.1
 LEAD_S = 2.0
-"""A jump to an election stops this long before it, so that its beginning can be seen."""
+"""A jump to an election stops this long before it, so that the election's beginning can be seen."""
 SLACK_S = 1.0
-"""A jump to the previous election skips one that was jumped to within this time."""
+"""A jump to the previous election skips an election that was jumped to within this time."""
 MAX_TOAST_SPEED = 4.0
 """At higher speeds nobody could read toasts."""
 _TOAST_EVENTS = (NoticeGiven, VerificationEnded, LateWritesFound, GeneratorLimitReached)
@@ -66,7 +66,6 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         self.source = ReplaySession(recording, self.clock)
         self._recorded_lag = RecordedLag()
         self._jumped_to = recording.start
-        """The start of the election that was jumped to last."""
         keymap = replay_keymap(options.keymap)
         super().__init__(self.source, replace(options, clock=self.clock, keymap=keymap), lag=lag or self._recorded_lag)
         self.keyframes = Keyframes(recording, self.initial_state)
@@ -100,7 +99,6 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         return self.source.due()
 
     def announce(self, event: Event) -> None:
-        """Show toasts as the live app does, but open no dialog."""
         if self.clock.speed <= MAX_TOAST_SPEED and isinstance(event, _TOAST_EVENTS):
             super().announce(event)
 
@@ -193,7 +191,6 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
     # -- leaving ----------------------------------------------------------------------------------------------------
 
     async def action_quit(self) -> None:
-        """Quit immediately: there is nothing to confirm or wait for."""
         self.begin_quit()
 
     def begin_quit(self) -> None:

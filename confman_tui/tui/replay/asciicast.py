@@ -13,7 +13,6 @@ from textual.strip import Strip
 from confman_tui.tui.terminal.escape_codes import SegmentWriter
 
 _BEGIN = "\x1b[?25l\x1b[0m\x1b[2J\x1b[H"
-"""xterm sequences: cursor off, default colours, clear the screen."""
 _END = "\x1b[0m\x1b[?25h"
 
 
@@ -36,7 +35,6 @@ class Asciicast:
         self.byte_count = len(self._lines[0]) + 1
 
     def frame(self, at: float, rows: Sequence[Strip]) -> None:
-        """Add a frame; only the rows that changed are written."""
         text = _changes(self._rows, rows)
         if not self._rows:
             text = _BEGIN + text

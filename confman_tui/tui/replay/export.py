@@ -40,8 +40,7 @@ _MAX_MARKER_LENGTH = 200
 
 
 def run_export(settings: Settings) -> tuple[str, int]:
-    """Write the recording, and return the text for stdout and the exit code. Raises `UsageError` if there is no such
-    run, and `ResultsError` if reading or writing fails."""
+    """Write the recording; return stdout's text and the exit code. May raise `UsageError` or `ResultsError`."""
     run = requested_run(settings)
     recording = recording_of(run)
     title = f"{run.manifest.scenario} · {run.id}"
@@ -101,8 +100,7 @@ async def record(
     command: str,
     report: Callable[[int, int], object] = lambda done, of: None,
 ) -> bytes:
-    """Replay the events at ``size`` (columns, rows), and return the asciicast. Raises `ResultsError` if drawing fails.
-    ``report`` is called with the frames done and their total."""
+    """Return the asciicast at ``size`` (columns, rows), or raise `ResultsError`. ``report`` gets (done, total)."""
     passed = 0.0
     app = ReplayApp(recording, options, real=lambda: passed)
     marks = sorted((*app.keyframes.faults, *app.keyframes.elections), key=lambda mark: mark.at)

@@ -19,7 +19,7 @@ from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.state.window_fitter import WindowFitter
 
 MIN_EVENTS_APART = 1_500
-"""Applying this many events takes some 30 ms."""
+"""The minimum number of events between keyframes; applying them takes some 30 ms."""
 MAX_KEYFRAMES = 200
 
 
@@ -60,7 +60,7 @@ class Keyframes:
     """The keyframes of a recording."""
 
     def __init__(self, recording: RecordedEvents, initial_state: Callable[[], UiState]) -> None:
-        """Apply the whole recording once. An impossible event is left out from then on."""
+        """Apply the whole recording once. An event that raises an error is left out from then on."""
         self._recording = recording
         self._event_counts: list[int] = []
         self._keyframes: list[Keyframe] = []
@@ -83,7 +83,6 @@ class Keyframes:
                 elections[event.election.origin] = event.election
         names = now.state.names
         self.elections = [Bookmark(at, election_text(held, names)) for at, held in sorted(elections.items())]
-        """The elections and stalls, by start time."""
 
     def at(self, count: int) -> Keyframe:
         """Return the TUI's state after the first ``count`` events."""

@@ -8,12 +8,10 @@ from dataclasses import replace
 from confman_tui.tui.keys.table import BY_ID, Action, KeyTable
 
 STEP_S = 5.0
-"""Step of an arrow key, in seconds of the recording."""
 _VIEW_ACTIONS = (
     *("details", "rounds", "series", "graphs", "zoom_in", "zoom_out", "filter", "copy", "picture", "theme"),
     *("percentiles", "members", "palette", "help"),
 )
-"""Actions that a replay shares with the live dashboard; none of them sends a command to the session."""
 
 _PLAYBACK_ACTIONS = (
     Action("replay.pause", "space", "pause", "Pause the replay; press again to resume", "Replay", 0, "replay_pause"),

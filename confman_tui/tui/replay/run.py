@@ -29,7 +29,6 @@ def requested_run(settings: Settings) -> StoredRun:
 
 
 def recording_of(run: StoredRun) -> RecordedEvents:
-    """Return a saved run's events. Raises `ResultsError` if they were not saved or can't be read."""
     return RecordedEvents(run.path(EVENTS))
 
 
@@ -44,8 +43,7 @@ def options_of(settings: Settings, run: StoredRun) -> UiOptions:
 
 
 def run_replay(resolved: ResolvedSettings) -> int:
-    """Replay the run until the user quits, and return the exit code. Raises `UsageError` for an unknown run or a bad
-    keymap, and `ResultsError` for unreadable events."""
+    """Replay the run until the user quits; return the exit code. May raise `UsageError` or `ResultsError`."""
     check_keys(resolved, binding_ids())
     run = requested_run(resolved.settings)
     app = ReplayApp(recording_of(run), options_of(resolved.settings, run))

@@ -85,7 +85,6 @@ class ComparisonDialog(ResultDialog):
 
 
 def _elections_of(runs: Sequence[OpenedRun]) -> list[tuple[Election, dict[str, str]]]:
-    """Return the runs' elections, each with the nodes' names; of a drill, only the conclusive rounds'."""
     found = []
     for run in runs:
         names = {node: clean(name, 40) for node, name in short_names(run.stored.manifest.cluster.nodes).items()}

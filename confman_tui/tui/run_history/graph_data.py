@@ -43,7 +43,6 @@ def load_graph_data(stored: StoredRun, result: ScenarioResult | None, stop: Stop
 
 
 def _build_history(reader: EventsReader, stop: Stop) -> tuple[History, tuple[float, float] | None]:
-    """Return the history built from all events, and the run's (start, end) if known."""
     history = History()
     start: float | None = None
     end: float | None = None

@@ -42,7 +42,6 @@ class HistoryCallbacks:
 
     toast: Callable[[str, SeverityLevel], None]
     why_unreadable: Callable[[], str | None]
-    """Returns why saved runs can't be read now, or None if they can."""
     replay: Callable[[StoredRun], None]
 
 
@@ -99,8 +98,6 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._reported_problems = found_now.problems
 
     def _run_guarded(self, work: Awaitable[None], group: str) -> None:
-        """Run ``work`` in a Textual worker, and show any error as a toast."""
-
         async def guarded() -> None:
             try:
                 await work
@@ -115,7 +112,6 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self.run_worker(guarded(), group=f"runs {group}", exclusive=True, exit_on_error=False)
 
     def _may_read(self) -> bool:
-        """Return whether the load allows reading saved runs now; if not, show why."""
         reason = self._host.why_unreadable()
         if reason is not None:
             self._host.toast(reason, "warning")
@@ -180,13 +176,11 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
     # -- keys -----------------------------------------------------------------------------------------------------
 
     def _chosen(self) -> list[RunRow]:
-        """Return the marked runs in the table's order or, if none is marked, the run under the cursor."""
         marked = [row for row in self._rows if row.id in self._marked]
         cursor = self.table.at_cursor
         return marked or ([cursor] if cursor is not None else [])
 
     def _stored(self, row: RunRow) -> StoredRun | None:
-        """Return the row's saved run or, if it is unreadable, show a toast and return None."""
         if row.manifest is None:
             self._host.toast(row.damage or f"{row.id} can't be read", "error")
             return None
@@ -347,7 +341,6 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._show()
 
     def action_close(self) -> None:
-        """Clear the filter or, if there is none, close the screen."""
         field = self.query_one("#runs-filter", Input)
         if self._filter or field.has_focus:
             field.value = self._filter = ""

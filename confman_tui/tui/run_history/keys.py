@@ -31,7 +31,6 @@ RUNS = KeyTable(
 
 
 def bindings() -> list[Binding]:
-    """Return the screen's bindings, except `enter` and the arrows, which belong to the table."""
     return [
         Binding(one.key, one.command, one.label, show=False) for one in RUNS.actions if one.id not in ("open", "steps")
     ]

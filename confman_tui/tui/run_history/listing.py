@@ -46,9 +46,8 @@ class RunRow:
 
     id: str
     manifest: Manifest | None
-    """None: the folder is damaged."""
+    """None if the run's folder is damaged."""
     damage: str = ""
-    """A sentence that says why the folder can't be read."""
     in_progress: bool = False
     steps: int = 0
     """For a series, the number of steps that the row expands into."""
@@ -113,7 +112,7 @@ class RunColumn:
     rank: int
     text: Callable[[RunRow, int], str]
     sort_key: Callable[[RunRow], float | str]
-    """Returns `_NO_VALUE` or an empty string if the value is unknown."""
+    """Returns a row's sort value: `_NO_VALUE` or an empty string if that is unknown."""
     left: bool = False
     ascending: bool = False
 
@@ -184,12 +183,10 @@ COLUMNS: tuple[RunColumn, ...] = (
 BY_TITLE = {column.title: column for column in COLUMNS}
 _TEXT_COLUMNS = ("label", "verdict", "scenario", "cluster")
 _MIN_WIDTHS = {"when": 11, "label": 10, "scenario": 15, "cluster": 8, "verdict": 12}
-"""A column is dropped rather than made narrower than this."""
 
 
 def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn, int]]:
-    """Return the columns that fit, with their widths. Texts are shortened first, then columns dropped; spare room goes
-    to the text columns, as far as ``rows`` need it."""
+    """Return the columns that fit, with their widths. Texts are shortened first, then columns dropped."""
     widths = {column.title: column.width for column in COLUMNS}
     for title in _TEXT_COLUMNS if rows else ():
         column = BY_TITLE[title]
@@ -222,7 +219,6 @@ class SortOrder:
 
     title: str = "when"
     reverse: bool = True
-    """Whether the greatest value comes first."""
 
     def by(self, title: str) -> SortOrder:
         """Return the order by this column, reversed if the table is already sorted by it."""
@@ -231,7 +227,6 @@ class SortOrder:
         return SortOrder(title, not BY_TITLE[title].ascending)
 
     def sorted(self, rows: Sequence[RunRow]) -> list[RunRow]:
-        """Return the rows in this order, ties newest first, and rows without a value last."""
         order = BY_TITLE[self.title].sort_key
         newest = sorted(rows, key=lambda row: row.started, reverse=True)
         known = [row for row in newest if order(row) not in (_NO_VALUE, "")]
@@ -247,7 +242,6 @@ class SortOrder:
 
 
 def filter_rows(rows: Sequence[RunRow], text: str) -> list[RunRow]:
-    """Return the rows that contain every word of ``text`` in their ID, label, scenario, verdict or metadata."""
     words = text.casefold().split()
     return [row for row in rows if all(word in _search_text(row) for word in words)] if words else list(rows)
 
@@ -274,7 +268,6 @@ def _search_text(row: RunRow) -> str:
 
 
 def details_line(row: RunRow) -> str:
-    """Return one line with the details of a run that have no column."""
     run = row.manifest
     if run is None:
         return clean(row.damage or f"{row.id} can't be read", 400)

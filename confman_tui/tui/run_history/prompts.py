@@ -18,7 +18,7 @@ _MAX_LISTED_RUNS = 6
 
 
 class LabelDialog(AskDialog[str]):
-    """Asks for a run's label; an empty result removes the label."""
+    """Prompts for a run's label; an empty result removes the label."""
 
     YES = "label it"
 
@@ -43,7 +43,6 @@ class LabelDialog(AskDialog[str]):
 
 
 def delete_confirmation(chosen: Sequence[RunRow], rows: Sequence[RunRow]) -> ConfirmDialog:
-    """Return the dialog that confirms deleting the chosen runs. ``rows`` are all runs, to count their steps."""
     ids = [row.id for row in chosen]
     named = [
         *ids[:_MAX_LISTED_RUNS],

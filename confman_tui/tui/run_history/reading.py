@@ -30,7 +30,6 @@ class ComparedRuns:
     old: tuple[OpenedRun, ...]
     new: tuple[OpenedRun, ...]
     chosen: tuple[StoredRun, StoredRun]
-    """The two runs that the user marked, the older first."""
 
 
 def list_runs(store: RunStore) -> SavedRunList:
@@ -56,9 +55,8 @@ def load_run(stored: StoredRun) -> OpenedRun:
 
 
 def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
-    """Compare two runs, comparable or not. Runs with the same label or of the same ``--repeat`` count as repeats.
-    Raises `UsageError` for a drill against a scenario, the same run twice or a run without results, and `ResultsError`
-    for damaged files."""
+    """Compare two runs, comparable or not, with their repeats (same label or ``--repeat``). Raises `UsageError` for
+    drill against scenario, the same run twice or no results, and `ResultsError` for damaged files."""
     before, after = _repeats(store, old, new), _repeats(store, new, old)
     comparison = compare_runs(before, after, anyway=True)
     earlier, later = (tuple(load_run(run) for run in side) for side in (before, after))
@@ -66,7 +64,6 @@ def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> Compared
 
 
 def _repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:
-    """Return the run and its repeats, without runs of the other side."""
     mine, theirs = run.manifest, other.manifest
     if mine.label and mine.label != theirs.label:
         alike = (mine.kind, mine.scenario, mine.tier)

@@ -103,7 +103,6 @@ class RunTable(DataTable[Text]):
         self._add_near(int(new_value) + self.size.height)
 
     async def action_last(self) -> None:
-        """Go to the last row, adding missing rows in chunks so that the TUI stays responsive."""
         await self._go_to(len(self._all_rows) - 1)
 
     async def _go_to(self, place: int) -> None:
@@ -191,7 +190,6 @@ def marker_style(mood: RunMarker, look: ThemeStyles) -> str:
 
 
 def _highlight_style(title: str, row: RunRow, look: ThemeStyles) -> str:
-    """Return the style of a cell that should stand out, or an empty string."""
     if title == "verdict" and row.marker is not RunMarker.GOOD:
         return marker_style(row.marker, look)
     figures = row.manifest.figures if row.manifest is not None else None

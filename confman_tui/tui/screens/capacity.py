@@ -30,7 +30,7 @@ class CapacityChoice(NamedTuple):
 
 
 class CapacityDialog(AskDialog[CapacityChoice]):
-    """Asks for the scenario, the thresholds, the length of a trial and the highest rate."""
+    """The form for the scenario, the thresholds, the length of a trial and the highest rate."""
 
     YES = "start the search"
 

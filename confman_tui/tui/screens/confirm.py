@@ -15,7 +15,7 @@ from confman_tui.tui.text import clean
 
 
 class ConfirmDialog(Dialog[bool]):
-    """Asks for confirmation before something harmful. With ``q_is_yes``, q and ^C confirm too."""
+    """Prompts for confirmation before something harmful. With ``q_is_yes``, q and ^C confirm too."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("y", "answer(True)", "Yes", show=False),
@@ -46,7 +46,6 @@ class ConfirmDialog(Dialog[bool]):
         self.query_one("#no").focus()
 
     def interrupt(self) -> None:
-        """Handle ^C: confirm if this is the quit dialog, else cancel."""
         self.dismiss(True if self._q_is_yes else None)
 
     def on_button_pressed(self, event: Button.Pressed) -> None:
@@ -56,6 +55,5 @@ class ConfirmDialog(Dialog[bool]):
         self.dismiss(yes)
 
     def action_answer_q(self) -> None:
-        """Handle q: confirm if this is the quit dialog, else do nothing."""
         if self._q_is_yes:
             self.dismiss(True)

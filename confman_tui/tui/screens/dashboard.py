@@ -52,7 +52,6 @@ from confman_tui.tui.widgets.threshold_row import ThresholdRow
 TABLE_SHARE = (0.57, 76, 124)
 """Width of the table beside the log: its share of the terminal, and its minimum and maximum in cells."""
 OFFLINE_TIMELINE_HEIGHT = 32
-"""From this terminal height on, the timeline is shown along with the offline panel."""
 _OFFLINE_ACTIONS = ("demo", "retry", "stop", "quit")
 
 
@@ -109,7 +108,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._shown_nodes: tuple[str, ...] = ()
         self._is_offline = False
         self._chosen_page: tuple[TimeGraph, ...] | None = None
-        """None stands for the first page."""
+        """The page of graphs that the user chose; None for the first page."""
         self._has_drill_row = False
         self._has_reads_lane = False
         self._has_node_metrics = False
@@ -152,7 +151,7 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     @property
     def _graph_pages(self) -> tuple[tuple[TimeGraph, ...], ...]:
-        """The pages of graphs. Without room for both, an empty last page stands for the scenario table."""
+        """The pages of graphs. If graphs and scenario table don't both fit, an empty last page means the table."""
         count = self.plan.graph_count if self.plan is not None else 0
         others = (self.latency, self.heartbeats) if self._has_node_metrics else (self.latency,)
         if self._read_only:
@@ -178,7 +177,6 @@ class Dashboard(ScreenUnderDialogs[None]):
         return self.plan is not None and self.plan.graph_count > 0 and not self.plan.table and not self._read_only
 
     def selected(self, state: UiState) -> Row | None:
-        """Return the row whose details `enter` opens: the one under the table's cursor, or the running row's."""
         if self.table.display and self._bottom.display:
             return self.table.selected
         return running_or_last_row(state) if self.running_row.display else None
@@ -189,7 +187,6 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.lay_out(force=True)
 
     def action_move(self, rows: int) -> None:
-        """Move the scenario table's cursor; called for arrows that the focused pane does not use."""
         if self.table.display:
             self.table.action_move(rows)
 
@@ -200,7 +197,6 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.lay_out(force=True)
 
     def lay_out(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:
-        """Size and arrange the panes for a terminal of this size, by default the present size."""
         size = self.app.size
         width, height = width or size.width, height or size.height
         wanted = plan(width, height, len(self._shown_nodes), self._scenarios)
@@ -250,7 +246,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.timeline.display = wanted.timeline > 0 and not (away and self.app.size.height < OFFLINE_TIMELINE_HEIGHT)
         self._graphs.display = wanted.graph_count > 0 and not away
         self.threshold_row.display = wanted.thresholds > 0 and not away
-        # on a small screen the running row shows it
+        # in a small terminal the running row shows it
         self.last_run.display = self._run_is_over and self._graphs.display and wanted.table > 0
         self._graphs.styles.height = wanted.graphs - self.last_run.display
         self._place_graphs(wanted, chosen)
@@ -258,7 +254,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         beside = wanted.log_beside
         self._bottom.display = (wanted.table > 0 or wanted.log > 0) and not away
         self._bottom.styles.height = max(wanted.table, wanted.log) if beside else wanted.table + wanted.log
-        # Notes may cover old data on the left of lanes and graphs, but not the present, nor the log's line with the
+        # Toasts may cover old data on the left of lanes and graphs, but not the present, nor the log's line with the
         # same text.
         self.set_class(self._graphs.display or self._bottom.display, "notes-left")
         self.set_class(wanted.graphs_beside, "notes-narrow")

@@ -108,7 +108,6 @@ class DetailsDialog(ResultDialog):
 
 
 def _so_far(row: Row) -> Table:
-    """Return the table of the present run's counts and, for an open loop, its last second's schedule."""
     last = row.sample if row.rate is not None else None
     return Table.of_pairs(
         "So far",

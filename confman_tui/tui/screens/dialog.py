@@ -30,7 +30,6 @@ class Box(VerticalScroll):
     """A dialog's frame and content. Scrolls as a whole, buttons included, even while a field has the focus."""
 
     def __init__(self, title: str = "", keys: str = "", *, wide: bool = False, id: str | None = None) -> None:
-        """Create the box, with the key hints ``keys`` in its lower border."""
         super().__init__(id=id, classes="box wide" if wide else "box")
         self.border_title = Content(clean(title, 70))
         self.border_subtitle = Content(keys)
@@ -50,7 +49,6 @@ class Dialog(ModalScreen[Result]):
         self.dismiss(None)
 
     def interrupt(self) -> None:
-        """Handle ^C: close without a result."""
         self.dismiss(None)
 
     def action_copy_text(self) -> None:
@@ -62,7 +60,6 @@ class Dialog(ModalScreen[Result]):
 
     @property
     def border_keys(self) -> str:
-        """The key hints in the border of a dialog that only shows text."""
         app = cast(DialogHost, self.app)
         return f"↑ ↓ scroll · {app.shown_key('copy')} copy · {app.shown_key('picture')} screenshot · esc close"
 

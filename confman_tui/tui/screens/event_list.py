@@ -17,7 +17,7 @@ from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.widgets.log_pane import lines_of
 
 MAX_EVENTS = 300
-"""More would slow the TUI."""
+"""Showing more events would slow the TUI."""
 MAX_INDENTED_ROWS = 8
 """An event with more rows than this continues at the left edge."""
 

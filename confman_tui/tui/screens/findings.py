@@ -1,4 +1,4 @@
-"""Renders check findings with their evidence, and has the dialog of a saved run that was checked again."""
+"""Renders check findings with their evidence; includes the dialog for a saved run's repeated check."""
 
 from __future__ import annotations
 

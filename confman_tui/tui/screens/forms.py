@@ -61,7 +61,7 @@ class AskDialog(Dialog[Result]):
 
 
 class DrillDialog(AskDialog[tuple[str, int]]):
-    """Asks for a drill's fault and number of rounds."""
+    """The form for a drill's fault and number of rounds."""
 
     YES = "start the drill"
 
@@ -97,7 +97,7 @@ class DrillDialog(AskDialog[tuple[str, int]]):
 
 
 class SweepDialog(AskDialog[tuple[int, ...]]):
-    """Asks for the key counts at which a sweep measures."""
+    """The form for the key counts at which a sweep measures."""
 
     YES = "start the sweep"
 

@@ -80,7 +80,7 @@ class HelpDialog(Dialog[None]):
             yield Static(id="help-meanings", markup=False)
 
     def on_mount(self) -> None:
-        self.app.clear_notifications()  # notes would cover its first rows
+        self.app.clear_notifications()  # toasts would cover its first rows
         self.query_one("#help-text").focus()
 
     def on_resize(self, event: Resize) -> None:

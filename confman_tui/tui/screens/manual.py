@@ -18,15 +18,12 @@ from confman_tui.tui.screens.choice import ChoiceDialog
 from confman_tui.tui.textual_hacks import CrashKeepingApp, ScreenUnderDialogs
 
 SECTIONS_WIDTH = 140
-"""From this width of the screen on, the list of sections is shown at first."""
+"""From this terminal width on, the list of sections is shown at first."""
 _TABLE = re.compile(r"^\| (?:flag|field|column) \|.*\n\|-.*\n((?:\|.*\n)+)", re.MULTILINE)
 
 
 def compact_tables(page: str) -> str:
-    """Turn each table of flags, fields or columns into one paragraph, with a line per row.
-
-    Textual makes a widget of every table cell, and the reference pages have thousands.
-    """
+    """Turn reference tables into paragraphs: Textual makes a widget of each cell, and there are thousands."""
 
     def line(row: str) -> str:
         first, *others = (cell.strip().replace(r"\|", "|") for cell in re.split(r"(?<!\\)\|", row)[1:-1])
@@ -42,7 +39,6 @@ class PageViewer(MarkdownViewer):
         super().__init__(open_links=False)
         self.topic = ""
         self._trail: list[tuple[str, float]] = []
-        """The topic and scroll position at each link that was followed."""
 
     async def go(self, location: str | PurePath) -> None:
         page, _, anchor = str(location).partition("#")
@@ -128,12 +124,9 @@ class ManualApp(CrashKeepingApp):
         return ManualScreen(self._topic)
 
     def copy(self, text: str, what: str) -> None:
-        """Copy a dialog's text, as every dialog's host must."""
         self.copy_to_clipboard(text)
 
     def show(self) -> int:
-        """Run until the user or a signal closes the manual, and return the exit code."""
-
         def leave(signal_name: str) -> None:
             self.exit(EXIT_INTERRUPTED)
 

@@ -38,7 +38,6 @@ class MembersDialog(ResultDialog):
             yield Static(id="health", markup=False)
 
     def action_compare_data(self) -> None:
-        """Have the members' data hashes compared."""
         self._compare_data()
 
     def content_version(self) -> object:

@@ -16,7 +16,6 @@ def _number(value: float | None) -> str:
 
 
 def _size(size: int) -> str:
-    """Format bytes in the largest unit in which they are a whole number."""
     for unit, factor in (("MB", 1024 * 1024), ("KB", 1024)):
         if size % factor == 0:
             return f"{size // factor}{unit}"
@@ -24,7 +23,7 @@ def _size(size: int) -> str:
 
 
 class OverridesDialog(AskDialog[Settings]):
-    """Asks for the next runs' settings. Each field accepts what its flag accepts; empty means the default."""
+    """The form for the next runs' settings. Each field accepts what its flag accepts; empty means the default."""
 
     YES = "apply"
     NO = "cancel"

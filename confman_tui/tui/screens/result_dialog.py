@@ -80,7 +80,6 @@ def text_block(*sentences: tuple[str, Tone], title: str = "") -> Table:
 
 
 def table_lines(table: Table, width: int, look: ThemeStyles) -> Iterator[Content]:
-    """Render a table at this width, wrapping notes and the values of name-value pairs."""
     styles = chain(map(look.tone, table.tones), repeat(look.text))
     if table and table.title:
         yield Content.assemble((clean(table.title), f"bold {look.accent}"))

@@ -50,7 +50,6 @@ class SeriesDialog(ResultDialog):
             await self.app.run_action("stop")
 
     def _trial_text(self) -> str:
-        """Describe the capacity trial in progress; return an empty string if there is none."""
         state, series = self._state, self._state.series
         if series is None or (found := series.capacity) is None or found.next_rate is None:
             return ""

@@ -17,7 +17,6 @@ class Batch:
     """Whether the session has become idle since the batch began."""
 
     def with_result(self, result: ScenarioResult) -> Batch:
-        """Return a batch with the result added. A repeat's result includes and replaces the earlier repeats'."""
         earlier = self.results[:-1] if len(result.repeats) > 1 else self.results
         return replace(self, results=(*earlier, result)) if len(self.names) > 1 else self
 

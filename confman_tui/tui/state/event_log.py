@@ -32,7 +32,6 @@ from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean
 
 MAX_LINES = 2_000
-"""Older lines are only in the run's files."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,7 +41,7 @@ class LogLine(EventLine):
     election: Election | None = None
     ongoing: bool = False
     step_of: str | None = None
-    """For a step that an election's card shows too: the lost node's base URL, or empty for any node. Else None."""
+    """If an election's card also shows this line: the lost node's base URL, or empty for any node. Else None."""
     fact: FactObserved | None = None
     """The source event of a line about a node, to reword the line once the member's name is known."""
 
@@ -53,7 +52,6 @@ class LogLine(EventLine):
 
     @property
     def plain(self) -> str:
-        """The whole line as plain text, for the clipboard."""
         return f"{numbers.time_of_day(self.at)} {self.glyph} {self.text}"
 
 
@@ -100,7 +98,7 @@ class EventLog:
         return clone
 
     def newest_first(self, topic: Topic | None) -> tuple[LogLine, ...]:
-        """Return a topic's lines (problems include all warnings), or all lines with cards for election steps."""
+        """Return a topic's lines (problems include all warnings) or, for None, all but the steps that a card shows."""
         if topic is None:
             return tuple(reversed(self._without_election_steps()))
         problems = topic is Topic.PROBLEMS
@@ -154,7 +152,6 @@ def _step_of(event: Event) -> str | None:
 
 
 def next_topic(topic: Topic | None) -> Topic | None:
-    """Return the next topic in the filter's cycle; None stands for all lines."""
     topics: list[Topic | None] = [None, *Topic]
     return topics[(topics.index(topic) + 1) % len(topics)]
 
@@ -166,8 +163,7 @@ def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool
 
 
 def describe(event: Event, names: Mapping[str, str], known: Collection[float], now: float) -> LogLine | None:
-    """Return the log line for ``event``, if it has one. ``known`` has the origins of elections that are already logged;
-    ``now`` is the time of events without their own."""
+    """Return the event's log line, if any. ``known`` has the origins of the elections that are already logged."""
     if isinstance(event, ElectionMeasured):
         return election_line(event.election, names)
     line = event_text.line_of(event, lambda node: name_of(node, names), known, now)
@@ -180,7 +176,6 @@ def describe(event: Event, names: Mapping[str, str], known: Collection[float], n
 
 
 def deferred_text(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:
-    """Return the text about a deferred run, with the key that cancels a run that waits for the data."""
     text = clean(event_text.deferred_run_text(event))
     if not stop_key or isinstance(event, DeferredRunDropped) or event.after:
         return text

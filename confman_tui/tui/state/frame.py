@@ -13,7 +13,6 @@ class ReplayPosition:
     """How far a replay has come, and how fast it plays."""
 
     position_s: float
-    """Seconds from the recording's start."""
     length_s: float
     speed: float
     paused: bool
@@ -30,7 +29,6 @@ class Frame:
     events_behind: int | None = None
     """Events that have arrived since the view was frozen; None while it is live."""
     screen_lag_s: float = 0.0
-    """The TUI's greatest event-loop lag in the last second."""
     closing_since: float | None = None
     replay: ReplayPosition | None = None
     """None for a live session."""

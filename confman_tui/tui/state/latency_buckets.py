@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 
 _BITS = 6
-"""A bucket is one of 32 equal parts of a doubling: at most 3 % wide."""
+"""Significant bits that are retained: 32 buckets per doubling, each at most 3 % wide."""
 
 
 class LatencyBuckets:
@@ -33,7 +33,6 @@ class LatencyBuckets:
 
 
 def sum_buckets(seconds: Iterable[LatencyBuckets]) -> list[tuple[int, int]]:
-    """Return (µs, requests) of each bucket, summed over several seconds and sorted by latency."""
     whole: Counter[int] = Counter()
     for second in seconds:
         whole.update(second.buckets)

@@ -41,7 +41,6 @@ class Row:
     started: ScenarioStarted | None = None
     sample: SecondSample | None = None
     generator: GeneratorSample | None = None
-    """The load generator's and its machine's resource use in about the same second."""
     requests: int = 0
     failed: Counter[Cause] = field(default_factory=Counter)
     error_texts: Counter[str] = field(default_factory=Counter)
@@ -57,7 +56,6 @@ class Row:
     """Why the generator is or was the limit of the present or last run."""
 
     def start(self, event: ScenarioStarted) -> None:
-        """Begin a run of this scenario, clearing the earlier run's metrics."""
         self.status = RowStatus.RUNNING
         self.started = event
         self.sample = None

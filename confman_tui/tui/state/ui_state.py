@@ -65,12 +65,9 @@ class UiState:
     rate: float | None = None
     """The present run's target rate in requests per second; None: closed loop, or no run."""
     queue: list[str] = field(default_factory=list)
-    """Scenarios of the present batch that have not begun."""
     deferred: RunDeferred | None = None
-    """Scenarios that begin when the present activity has ended."""
     sample: SecondSample | None = None
     generator: GeneratorSample | None = None
-    """The latest resource use of the load generator and its machine."""
     limit: GeneratorBound | None = None
     """Since when and why the load generator limits the run; None if it doesn't."""
     open_downtime: WriteWindow | None = None
@@ -80,7 +77,6 @@ class UiState:
     """Acknowledged writes in the slots of the last two seconds."""
     last_ack_event_at: float = 0.0
     last_fault: dict[str, Fault] = field(default_factory=dict)
-    """The last fault injected or undone, by node."""
     crashed_nodes: dict[str, NoticeGiven] = field(default_factory=dict)
     """Nodes whose process ended by itself, each until it responds again."""
     elections: list[Election] = field(default_factory=list)
@@ -90,7 +86,6 @@ class UiState:
     drill_ended: DrillEnded | None = None
     """The last drill's verdict; None while one runs."""
     ended: dict[str, ScenarioResult | DrillEnded | RunSeries] = field(default_factory=dict)
-    """The latest result of each scenario, drill or series so far, by name."""
     batch: Batch = field(default_factory=Batch)
     last: ScenarioResult | None = None
     """The last run's result, until something new runs."""
@@ -123,7 +118,6 @@ class UiState:
 
     @property
     def steady(self) -> bool:
-        """Whether a run has a leader and successful writes, so that one redraw a second is enough."""
         leads = self.view is not None and self.view.leader is not None
         return self.phase is Phase.RUNNING and leads and self.open_downtime is None
 
@@ -155,7 +149,6 @@ class UiState:
 
     @property
     def last_span(self) -> tuple[float, float] | None:
-        """(start, end) of the last run, its warm-up included."""
         if self.last is None:
             return None
         row = self.row(self.last.catalogue_name)
@@ -164,7 +157,6 @@ class UiState:
 
     @property
     def last_drill(self) -> DrillEnded | None:
-        """The drill to which the last run belonged; None if it was a scenario."""
         return self.drill_ended if self.last is not None and self.last.name == DRILL.name else None
 
     @property
@@ -173,7 +165,6 @@ class UiState:
         return sum(acknowledged for start, acknowledged in self.ack_slots if start >= self.last_ack_event_at - 1.0)
 
     def nodes_with_fault(self, kinds: frozenset[FaultKind]) -> tuple[str, ...]:
-        """Return the nodes whose last fault is one of ``kinds``."""
         return tuple(node for node, fault in self.last_fault.items() if fault.kind in kinds)
 
     def copy(self) -> UiState:

@@ -182,7 +182,6 @@ def _apply_event(state: UiState, event: Event) -> None:
 
 
 def _add_late_writes(state: UiState, name: str, keys: Sequence[BrokenKey]) -> None:
-    """Add phantom writes that were found late to their run's result, in its row and in the summary."""
     together = tuple(result_with_phantoms(one, keys) if one.name == name else one for one in state.batch.results)
     state.batch = replace(state.batch, results=together)
     for row in state.shown_rows:

@@ -48,5 +48,4 @@ def copy_via_tmux(text: str) -> bool:
 
 
 def has_no_clipboard() -> bool:
-    """Return whether the terminal is known to ignore clipboard escape codes."""
     return os.environ.get("TERM") in LIMITED_TERMINALS or os.environ.get("TERM_PROGRAM") == "Apple_Terminal"

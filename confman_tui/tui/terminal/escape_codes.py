@@ -1,5 +1,4 @@
-"""Encodes styled text for the terminal, with escape codes only where the style changes. Rich repeats all colours for
-each run of cells, some forty bytes, which makes the TUI lag over a slow connection."""
+"""Encodes styled text with escape codes only at style changes: Rich's 40 bytes per run lag on slow links."""
 
 from __future__ import annotations
 
@@ -71,7 +70,6 @@ class SegmentWriter:
         self._current = now
 
     def finish(self) -> str:
-        """Return all text so far, ending in the terminal's default style."""
         if self._current != _PLAIN:
             self.parts.append("\x1b[0m")
         return "".join(self.parts)

@@ -10,15 +10,13 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import Part, clean, fit, line
 
 DURATIONS_WINDOW_S = 4.0
-"""Durations are from the latest scrape and those that ended up to this long before it, in seconds."""
+"""Durations are from the latest scrape and from scrapes that ended up to this long before it."""
 COUNTS_WINDOW_S = 60.0
-"""Campaigns, pre-votes and snapshots are shown for this long."""
 STALE_S = 15.0
 """After this long without a successful scrape nothing is shown."""
 
 
 def metrics_line(history: MetricsHistory, node: str, now: float, width: int, look: ThemeStyles) -> Content | None:
-    """Return a node's metrics line, or None if the node has not been scraped yet or has nothing to report."""
     latest = history.latest(node)
     if latest is None:
         return None
@@ -44,7 +42,6 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
 
 
 def _durations(what: str, found: Durations, rank: int, look: ThemeStyles) -> Part:
-    """Return ``fsync 3.2 ms, max ≤ 25`` or ``…, p99 9.1``; the short form of a slow value omits the mean."""
     if found.mean_ms is None:
         return Part("")
     label, sign = ("max ", "≤") if found.p99_ms is None else ("", "p99")

@@ -38,9 +38,8 @@ _BLOCKS = "▁▂▃▄▅▆▇█"
 
 
 def sparkline(values: Sequence[float | None], width: int, ceiling: float | None = None, floor: float = 0.5e-3) -> str:
-    """Return the last ``width`` values as blocks, right-aligned, with ``·`` for None. Heights are logarithmic from
-    ``floor`` to ``ceiling``, so that a spike does not flatten the rest. The ceiling defaults to the largest value, and
-    is at least twenty times the floor, so that noise stays flat."""
+    """Return the last ``width`` values as blocks, ``·`` for None, on a log scale so that a spike does not flatten the
+    rest. ``ceiling`` defaults to the largest value, and is at least 20 × ``floor``, so that noise stays flat."""
     shown = list(values)[-width:] if width > 0 else []
     known = [value for value in shown if value is not None]
     top = max(ceiling if ceiling is not None else max(known, default=0.0), floor * 20)
@@ -170,7 +169,6 @@ class NodeCard(Lines):
 
 
 def _why_failed(frame: Frame, view: NodeView) -> str:
-    """Return why a node gives no valid response: its process's exit if known, else the last error."""
     if view.state not in FAILED_STATES:
         return ""
     notice = frame.state.crashed_nodes.get(view.node)
@@ -183,7 +181,6 @@ def _heading(view: NodeView, frame: Frame) -> str:
 
 
 def _facts(frame: Frame, view: NodeView, look: ThemeStyles) -> list[Part]:
-    """Return a node's readiness, term, vitals and time in its state, ranked by importance."""
     parts = []
     term = Part(f"term {view.term}", look.term(view.term), 1) if view.term is not None else Part("")
     if view.state in FAILED_STATES:
@@ -246,7 +243,6 @@ def _cpu(frame: Frame, node: str) -> str:
 
 
 def _last_fault_text(frame: Frame, node: str) -> str:
-    """Return a text like ``killed by you 00:12 ago``; an undone fault is shown only for a while."""
     fault = frame.state.last_fault.get(node)
     if fault is None:
         return ""

@@ -50,7 +50,6 @@ _WORK_UNITS = {
 
 
 def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
-    """Return the badge that says whether writes succeed now, based on acknowledged writes alone."""
     state, now = frame.state, frame.now
     if state.open_downtime is not None:
         seconds = now - state.open_downtime.start
@@ -73,7 +72,6 @@ def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
 
 
 def _reads_badge(state: UiState, look: ThemeStyles) -> Part | None:
-    """Return the badge that says whether a run's reads succeed, or None if nothing reads."""
     sample = state.sample
     if sample is None or not (sample.reads_ok or sample.reads_failed):
         return None
@@ -84,7 +82,6 @@ def _reads_badge(state: UiState, look: ThemeStyles) -> Part | None:
 
 
 def leader_badge(watched: WatchSummary, frame: Frame, look: ThemeStyles) -> Part:
-    """Return the badge that says which node leads, for read-only monitoring."""
     view, state = watched.view, frame.state
     if view is None:
         return Part(" ○ polling the nodes ", look.pill(look.dim), 0)
@@ -136,7 +133,6 @@ def unlisted_leader_text(stranger: str, state: UiState) -> str:
 
 
 def no_leader_reason(view: ClusterView, state: UiState) -> str:
-    """Return a text like ``term 9, no quorum: :6200 and :6300 unreachable``."""
     if view.unconfigured_leader is not None:
         return unlisted_leader_text(view.unconfigured_leader, state)
     term = f"term {view.term}" if view.term is not None else "term unknown"

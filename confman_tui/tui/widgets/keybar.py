@@ -31,7 +31,6 @@ class KeyBar(Lines):
         super().__init__(id=id)
         self._hints: tuple[KeyHint, ...] = ()
         self._click_areas: list[tuple[int, int, int, KeyHint]] = []
-        """(row, first cell, cell after the last, entry)."""
 
     def show(self, hints: tuple[KeyHint, ...]) -> None:
         if hints != self._hints:

@@ -20,7 +20,6 @@ from confman_tui.tui.widgets.lines import FrameLines
 
 
 def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
-    """Return the verdict on all scenarios that were started together; empty until they are over."""
     batch = state.batch
     if not (batch.over and batch.results):
         return []

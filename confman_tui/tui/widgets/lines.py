@@ -52,7 +52,6 @@ class Lines(DirectCellsWidget):
         self._shown: list[Content] = []
         self._shown_width = -1
         self._strips: dict[int, tuple[Content, Style, int, Strip]] = {}
-        """By line: the content, style and width, and the strip that was made from them."""
 
     def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         """Return at most ``height`` lines for a content area of this size."""
@@ -111,7 +110,7 @@ class Lines(DirectCellsWidget):
 
 
 class FrameLines(Lines):
-    """Lines made from the frame that was shown last; none before the first one."""
+    """Base of panes whose lines are built from the latest `Frame`; empty before the first frame."""
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)

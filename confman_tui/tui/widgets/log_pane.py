@@ -1,4 +1,4 @@
-"""The event log's pane, newest line first, and the one-line form for small screens."""
+"""The event log's pane, newest line first, and the one-line form for small terminals."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ from confman_tui.tui.text import MAX_CHARACTERS, fit, wrap
 from confman_tui.tui.widgets.lines import Lines
 
 _MAX_ROWS = 3
-"""Per entry, except the entry under the cursor, which is shown in full."""
+"""The maximum rows per entry, except for the entry under the cursor, which is shown in full."""
 _UNLIMITED_ROWS = MAX_CHARACTERS
 
 
 @dataclass(frozen=True, slots=True)
 class _PaneRow:
-    """One line of the pane, with the entry it belongs to."""
+    """One line of the pane, with the index of its log entry."""
 
     entry: int
     content: Content
@@ -51,12 +51,11 @@ class EventLogPane(Lines, can_focus=True):
         super().__init__(id=id)
         self.topic: Topic | None = None
         self.cursor = 0
-        """Index from the newest line."""
+        """The selected entry's index, counted from the newest."""
         self._entries: tuple[LogLine, ...] = ()
         self._stamp: tuple[int, Topic | None] = (-1, None)
         self._first_visible = 0
         self._rows_above = 0
-        """Rows of the selected entry that are scrolled out above the pane."""
         self._rows_below = 0
         self._entry_by_row: list[int] = []
         self._title = ""
@@ -123,7 +122,6 @@ class EventLogPane(Lines, can_focus=True):
         self._choose(len(self._entries) - 1)
 
     def action_leave(self) -> None:
-        """Give up the focus, so that the newest lines are shown again."""
         self.screen.set_focus(None)
 
     def on_mouse_scroll_down(self, event: MouseScrollDown) -> None:
@@ -211,7 +209,6 @@ def lines_of(
     now: float,
     max_rows: int = _MAX_ROWS,
 ) -> list[Content]:
-    """Return an election's card, which grows until ``now`` while the election lasts, or else the entry's text."""
     if entry.election is None:
         return entry_lines(entry, width, look, room, max_rows, now)
     clock = numbers.log_time(entry.election.origin, now, 0)

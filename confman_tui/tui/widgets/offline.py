@@ -20,7 +20,6 @@ from confman_tui.tui.widgets.lines import Lines
 
 
 def is_offline(state: UiState) -> bool:
-    """Return whether there is no cluster, so that the panel replaces graphs, table and log."""
     return state.phase is Phase.OFFLINE or (not state.cluster_found and state.phase in (Phase.STARTING, Phase.FINDING))
 
 
@@ -33,7 +32,6 @@ class OfflinePanel(Lines):
         self._keys: tuple[tuple[str, str], ...] = ()
 
     def show(self, frame: Frame, keys: tuple[tuple[str, str], ...]) -> None:
-        """Show this frame, offering ``keys`` as (key, description)."""
         self._frame = frame
         self._keys = keys
         self.redraw()

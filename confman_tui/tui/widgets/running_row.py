@@ -34,7 +34,6 @@ class RunningRow(FrameLines):
         super().__init__(id=id)
         self.start_keys = start_keys
         self.lists_scenarios = True
-        """Whether the row lists the scenarios; False while the throughput graph does."""
 
     def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         row = running_or_last_row(frame.state)
@@ -81,7 +80,6 @@ class RunningRow(FrameLines):
         return (line(width, head, right), line(width, [Part(" ", ""), *figures, Part("ms", look.dim, 5)]))[:height]
 
     def _menu_lines(self, state: UiState, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
-        """Return the key and name of each kind of run or, if they don't fit, only the scenarios' keys."""
         scenarios = [(row.scenario.key, row.scenario.name) for row in state.supported_rows]
         lines: list[list[tuple[str, str]]] = [[]]
         used = 0

@@ -16,7 +16,6 @@ def long_menu(state: UiState) -> str:
 
 
 def other_runs(state: UiState) -> list[tuple[str, str]]:
-    """Return (key, name) of what can be run besides a single scenario."""
     names = {"suite": "all defaults", "drill": "drill", "capacity": "capacity", "workload": "workload"}
     return [(shown_key(action, state.keymap), name) for action, name in names.items()]
 

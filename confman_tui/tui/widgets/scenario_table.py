@@ -56,7 +56,6 @@ CHANGE_COLUMN = {"req/s": ScenarioColumn("change", 8, 3)}
 """Added after the column of its key once a run could be compared with an earlier run."""
 _KEY_WIDTH = 3
 CURSOR = "›"
-"""Marks the row whose details `enter` opens; the whole line is highlighted while the table has the focus."""
 
 
 def columns_for(width: int, *, open_loop: bool = False, compared: bool = False) -> tuple[ScenarioColumn, ...]:
@@ -80,7 +79,7 @@ class ScenarioTable(Lines, can_focus=True):
 
     @dataclass
     class RowOpened(Message):
-        """The user asked for the details of a scenario."""
+        """The user opened the details of a scenario."""
 
         scenario: str
 
@@ -97,7 +96,7 @@ class ScenarioTable(Lines, can_focus=True):
         self._followed: str | None = None
         """The running scenario to which the cursor last moved by itself."""
         self._scenario_by_line: list[str | None] = []
-        """None stands for the line of the whole suite."""
+        """The scenario on each displayed line; None for the line of the whole suite."""
         self._gap = " "
         self._frame: Frame | None = None
 
@@ -140,7 +139,6 @@ class ScenarioTable(Lines, can_focus=True):
         self.redraw()
 
     def on_click(self, event: Click) -> None:
-        """Start the scenario if its key was clicked, else open its details."""
         spot = event.get_content_offset(self)
         if spot is None or spot.y < 1:
             return
@@ -182,7 +180,6 @@ class ScenarioTable(Lines, can_focus=True):
         return self._scrolled(lines, height)
 
     def _scrolled(self, lines: list[Content], height: int) -> list[Content]:
-        """Return the heading and the rows from the scroll position on, keeping the cursor's row visible."""
         rows, room = len(lines) - 1, max(height - 1, 1)
         self._first_visible = max(0, self.cursor - room + 1, min(self._first_visible, self.cursor, rows - room))
         title = "scenarios · latency in ms"

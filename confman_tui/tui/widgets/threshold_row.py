@@ -56,7 +56,6 @@ def _joined(pieces: Sequence[tuple[str, str]]) -> Content:
 
 
 def _abridged(thresholds: Sequence[ThresholdResult], width: int, look: ThemeStyles) -> list[tuple[str, str]]:
-    """Return as many thresholds as fit, the most important first, and the count of the rest by state."""
     ordered = sorted(thresholds, key=lambda one: _STATES_BY_PRIORITY.index(one.state))
     for shown in range(len(ordered), 0, -1):
         pieces = [(_threshold_text(one), _style(one, look)) for one in ordered[:shown]]

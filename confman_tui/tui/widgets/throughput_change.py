@@ -17,14 +17,12 @@ def change_of(result: ScenarioResult | None) -> Change | None:
 
 
 def format_change(change: Change) -> str:
-    """Return a text like ``+4 %``, after an arrow if the change is more than noise."""
     per_cent = round(change.change * 100)
     text = "±0 %" if per_cent == 0 else f">+{MAX_PERCENT} %" if per_cent > MAX_PERCENT else f"{per_cent:+d} %"
     return f"{'↑' if per_cent > 0 else '↓'}{text}" if per_cent and beyond_noise(change) else text
 
 
 def beyond_noise(change: Change) -> bool:
-    """Return whether the change is known to exceed the spread of repeated runs."""
     return change.within_noise is False
 
 

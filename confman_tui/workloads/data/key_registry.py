@@ -36,10 +36,8 @@ def write_registry(path: Path, keys: Iterable[Key]) -> None:
 
 
 def read_registry(path: Path) -> tuple[Key, ...]:
-    """Read a JSON list of ``{"namespace", "key"}`` objects or of ``[namespace, key]`` pairs.
-
-    Raises UsageError if the file is unreadable, invalid or empty.
-    """
+    """Read a JSON list of ``{"namespace", "key"}`` objects or pairs. Raises UsageError if unreadable, invalid or
+    empty."""
     try:
         entries: Any = json.loads(decode_text(path.read_bytes()))
     except OSError as error:

@@ -67,7 +67,6 @@ class Owner:
 
     @classmethod
     def parse(cls, text: str) -> Owner | None:
-        """Return the owner in a claim's text, or None if the text is invalid."""
         try:
             item = json.loads(text)
             owner = cls(item["user"], item["host"], item["pid"], item["started"], item["since"])
@@ -160,8 +159,7 @@ class Lease:
     ) -> Lease:
         """Claim a tier. Programs with the same ``nodes`` share a lock file in ``folder``, which must exist.
 
-        Raises LeaseHeldError if another program uses the tier, and ClusterError if the cluster accepts no write or
-        rejects the credentials.
+        Raises LeaseHeldError if the tier is in use, and ClusterError if writes fail or the credentials are rejected.
         """
         me = Owner.this_program()
         cluster = blake2b("\n".join(sorted(nodes)).encode(), digest_size=8).hexdigest()
@@ -219,10 +217,7 @@ class Lease:
     async def release(
         self, client: ClusterClient, leader_of: LeaderOf, *, within_s: float = _RELEASE_TIMEOUT_S
     ) -> bool:
-        """Release the tier, and return False if the cluster did not accept that in time.
-
-        The leftover claim then names an ended process, and blocks no program on this machine.
-        """
+        """Release the tier; return False on failure. A leftover claim blocks no later program on this machine."""
         try:
             async with asyncio.timeout(within_s):
                 await self._withdraw(client, LeaderRequests(leader_of, stall_timeout_s=_RELEASE_RETRY_FOR_S))

@@ -1,7 +1,4 @@
-"""Finds and removes the benchmark's data on a cluster.
-
-Only namespaces that this program creates are ever deleted, by their exact names (`is_ours`).
-"""
+"""Finds and removes the benchmark's data on a cluster. Only our own namespaces (`is_ours`) are ever deleted."""
 
 from __future__ import annotations
 
@@ -37,8 +34,6 @@ _SETTLE_S = 0.2
 
 @dataclass(frozen=True, slots=True)
 class UsedTier:
-    """A tier that another program uses, or has claimed."""
-
     tier: str
     owner: Owner
     namespaces: tuple[str, ...]
@@ -46,7 +41,7 @@ class UsedTier:
 
 @dataclass(frozen=True, slots=True)
 class Survey:
-    """This program's data on a cluster."""
+    """The benchmark's namespaces on a cluster, who uses them, and how much other data there is."""
 
     others: str
     """Other programs' data as text, such as ``3 namespaces`` or ``12,345 keys``; empty if none is visible."""
@@ -110,16 +105,11 @@ async def remove(
     progress: Progress,
     stop: asyncio.Event,
 ) -> None:
-    """Delete these namespaces with their entries, and make sure that they stay empty; stoppable.
+    """Delete these namespaces with their keys, until ``stop`` is set. Late writes may refill them, so they are
+    rechecked.
 
-    Deleting a namespace deletes its entries, but a late write may come afterwards and stay, in a namespace that no
-    longer exists. So each is listed afterwards, and all of them once more at the end.
-
-    ``bench-probe`` and ``bench-registers``, which all tiers share, are kept while another program uses another tier.
-
-    Raises:
-        ValueError: a namespace that is not this program's.
-        ClusterError: the cluster accepts no more writes, or other writes keep coming.
+    The shared ``bench-probe`` and ``bench-registers`` stay while another program uses another tier. Raises ValueError
+    for a namespace that is not ours, and ClusterError if the cluster accepts no writes or other writes keep coming.
     """
     others = [name for name in namespaces if not is_ours(name)]
     if others:
@@ -163,7 +153,6 @@ async def _other_tiers_in_use(client: ClusterClient, node: str, to_delete: Seque
 async def _empty_namespace(
     client: ClusterClient, requests: LeaderRequests, name: str, on_deleted: Callable[[], None]
 ) -> None:
-    """Remove the entries that remain in a deleted namespace."""
     for _ in range(MAX_PASSES):
         strays = await requests.run_on_leader(
             lambda leader: client.list_entries(leader, name, first=_MAX_SINGLE_DELETES + 1)
@@ -189,10 +178,7 @@ async def delete_entry(client: ClusterClient, requests: LeaderRequests, entry: E
 async def remove_keys(
     client: ClusterClient, leader_of: LeaderOf, namespace: str, to_delete: Callable[[str], bool], stop: asyncio.Event
 ) -> None:
-    """Delete the keys that ``to_delete`` selects from a shared namespace, until ``stop`` is set.
-
-    Raises ValueError if the namespace is not the benchmark's, and ClusterError if the cluster accepts no writes.
-    """
+    """Delete the selected keys of a shared namespace until ``stop``. Raises ValueError (not ours) or ClusterError."""
     if not is_ours(namespace):
         raise ValueError(f"not this program's namespace: {namespace}")
     with contextlib.suppress(StoppedError):

@@ -35,7 +35,7 @@ async def _is_gone(
 ) -> bool | None:
     """Return whether a node has applied the deletion within a moment; None if its data can't be read."""
     gone = None
-    has_own_copy = node == view.leader or not client.system.facts.is_plugin  # its followers may ask the leader
+    has_own_copy = node == view.leader or not client.system.facts.is_plugin  # a plug-in's followers may forward reads
     if node is not None and node in view.responding and has_own_copy:
         with suppress(ClusterError, TimeoutError):
             async with asyncio.timeout(CHECK_WITHIN_S):

@@ -11,6 +11,5 @@ from hashlib import shake_256
 
 
 def seeded_value(namespace: str, key: str, size_bytes: int) -> str:
-    """Return a seeded key's value: exactly ``size_bytes`` characters of base64."""
     name = f"{namespace}/{key}".encode("utf-8", "surrogatepass")
     return b64encode(shake_256(name).digest(size_bytes * 3 // 4 + 1)).decode()[:size_bytes]

@@ -1,7 +1,5 @@
-"""Seeds the benchmark's data, and restores the seeded state.
-
-Only namespaces that this program creates are ever written to, by their exact names (`is_ours`).
-"""
+"""Seeds the benchmark's data, and restores the seeded state. Only our own namespaces (`is_ours`) are ever written
+to."""
 
 from __future__ import annotations
 
@@ -66,10 +64,7 @@ async def fill(
     progress: Progress,
     stop: asyncio.Event,
 ) -> tuple[Key, ...]:
-    """Write ``count`` additional keys like `seed`, spread evenly over these namespaces.
-
-    Raises ValueError for a namespace that is not the benchmark's.
-    """
+    """Write ``count`` more keys like `seed`, spread evenly over the namespaces. Raises ValueError for one not ours."""
     if not all(is_ours(name) for name in namespaces):
         raise ValueError("not this program's namespaces")
     requests = LeaderRequests(leader_of, stop)
@@ -111,7 +106,6 @@ async def seed_key_space(
 async def _write_until_stopped(
     client: ClusterClient, requests: LeaderRequests, keys: Sequence[Key], value_bytes: int, progress: Progress
 ) -> tuple[Key, ...]:
-    """Write the keys until a stop, and return those that were written."""
     written = set[Key]()
 
     def note(some: Sequence[Key]) -> None:
@@ -164,14 +158,10 @@ async def reset_to_seeded(
 ) -> None:
     """Restore the seeded state of these namespaces, so that each scenario finds the same data.
 
-    For each namespace, the way that costs the cluster less is used: deleting the additional entries one by one, or
-    deleting the whole namespace and writing its seeded entries again. The values, of ``value_bytes`` each, are not kept
-    in memory, but computed from their keys (Confman's lists leave out large values). A stop takes effect only between
-    namespaces, so that none is left without its seeded entries.
-
-    Raises:
-        ValueError: a namespace that is not this program's.
-        ClusterError: the cluster accepts no more writes, other writes keep coming, or a stop interrupted it.
+    The cheaper way is used: deleting the extra keys, or deleting the namespace and seeding it again. Values are
+    computed from their keys (Confman's lists omit large ones). A stop waits for the current namespace, so that none
+    lacks its keys. Raises ValueError for a namespace that is not ours, and ClusterError if writes fail, other writes
+    keep coming, or a stop interrupted a namespace.
     """
     others = [name for name in namespaces if not is_ours(name)]
     if others:
@@ -217,8 +207,6 @@ async def _reset_namespace(
 
 @dataclass(frozen=True, slots=True)
 class _NamespaceContent:
-    """The keys found in a namespace."""
-
     seeded: set[str]
     extra: list[str]
     """Other keys, only as many as are needed to choose how to reset the namespace."""

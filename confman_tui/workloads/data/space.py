@@ -71,7 +71,6 @@ class Space:
         return min(spaces, key=lambda space: space.left or 0, default=cls())
 
     def with_db_size(self, db_bytes: int) -> Space:
-        """Return the free space when the largest database has this size."""
         return self if self.limit is None else replace(self, left=max(0, self.limit - db_bytes))
 
     def fits(self, entries: float, value_bytes: int) -> bool:
@@ -82,7 +81,6 @@ class Space:
         self.check_bytes(what, stored_bytes(entries, value_bytes))
 
     def check_bytes(self, what: str, size: int) -> None:
-        """Raise UsageError unless this many bytes fit."""
         if self.left is not None and size > self.left:
             fix = "compact its history and defragment it"
             if self.reclaimable >= size - self.left:

@@ -57,8 +57,6 @@ async def send_call(client: ClusterClient, node: str, call: Call[_T], limit: int
 
 @dataclass(frozen=True, slots=True)
 class Attempt(Generic[_T]):
-    """One try of a call."""
-
     node: str
     start: float
     end: float
@@ -71,7 +69,7 @@ class Attempt(Generic[_T]):
 
 
 class Caller:
-    """What watchers and lease holders share: a client, the members that are up, and the history."""
+    """Sends the calls of watchers and lease holders to the members that are up, and records their operations."""
 
     def __init__(
         self, client: ClusterClient, members: Sequence[str], record: Callable[[Operation], None], clock: Clock
@@ -90,7 +88,6 @@ class Caller:
         against its connection limit for as long as it hangs, so they get one at a time."""
 
     def member(self, turn: int) -> str:
-        """Return the member for this turn, round-robin."""
         return self.members[turn % len(self.members)]
 
     async def attempt(self, turn: int, call: Call[_T], timeout_s: float) -> Attempt[_T]:
@@ -99,7 +96,6 @@ class Caller:
             return await self.attempt_now(await self._wait_for_member(turn, timeout_s), call, timeout_s)
 
     async def attempt_now(self, node: str, call: Call[_T], timeout_s: float) -> Attempt[_T]:
-        """Try a call once, without waiting for a free connection."""
         start, result = self.clock(), None
         try:
             async with asyncio.timeout(timeout_s):

@@ -38,7 +38,7 @@ class LeaseHolders:
         self._finishing = asyncio.Event()
 
     async def start(self, tasks: asyncio.TaskGroup) -> None:
-        """Return when all leases are granted."""
+        """Grant all leases, and start a renewal task for each."""
         holders = iter(range(self._count))
 
         async def grant_some() -> None:
@@ -48,7 +48,7 @@ class LeaseHolders:
         await asyncio.gather(*(grant_some() for _ in range(8)))
 
     async def finish(self) -> None:
-        """Return when the final state of every lease is known."""
+        """Stop renewing, and wait until the final state of every lease is known."""
         self._finishing.set()
         await asyncio.gather(*self._holders)
 

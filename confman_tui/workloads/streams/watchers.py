@@ -61,7 +61,7 @@ class Watchers:
         self._finishing = asyncio.Event()
 
     async def start(self, tasks: asyncio.TaskGroup) -> None:
-        """Return when every watch is open."""
+        """Open all watches, wait until each delivers an event, and start the writers."""
         first = await self._put_until_acknowledged(0)
         self._first_timed = len(self._sent)
         for number in range(self._count):
@@ -73,8 +73,7 @@ class Watchers:
         self._writers = [tasks.create_task(self._write(number)) for number in range(self._writer_count)]
 
     async def finish(self) -> None:
-        """Write a last time, and wait until every watcher has seen that write, so that no earlier event is in
-        transit."""
+        """Write once more, and wait until every watcher has seen that write, so that no earlier event is in transit."""
         self._finishing.set()
         await asyncio.gather(*self._writers)
         last = await self._put_until_acknowledged(FINAL)

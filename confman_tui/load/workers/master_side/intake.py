@@ -1,7 +1,5 @@
-"""Decides which workers may join the master, and which of their messages are accepted.
-
-A worker that sends an invalid message is dropped and reported once, and the run goes on with the others.
-"""
+"""Decides which workers may join the master, and which of their messages are accepted. A worker that sends an invalid
+message is dropped and reported once, and the run goes on with the others."""
 
 from __future__ import annotations
 
@@ -31,13 +29,9 @@ class Intake:
     def __init__(self, master: MasterInterface) -> None:
         self._master = master
         self._refused: set[str] = set()
-        """Connections of workers with another version."""
         self._expelled_connections: set[str] = set()
-        """Connections that sent something no worker sends."""
         self.refused_connections = 0
-        """Number of connections without the token."""
         self.dropped_messages = 0
-        """Number of invalid messages from connections that had not joined."""
 
     # -- refused connections and invalid messages
 
@@ -72,10 +66,9 @@ class Intake:
             worker, f"{worker.name} sent an invalid message ({sanitize_text(why)}) and was dropped", reported=reported
         )
 
-    # -- what is
+    # -- messages
 
     def on_message(self, client_id: str, msg: Any) -> bool:
-        """Handle a message; return False to leave it to Locust."""
         if msg.type == MessageKind.HELLO:
             self._on_hello(client_id, msg.data)
             return True

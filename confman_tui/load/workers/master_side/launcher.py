@@ -22,7 +22,6 @@ from confman_tui.load.workers.plan import WorkerConfig, WorkerError
 WORKER_MODULE = "confman_tui.load.workers.local_worker"
 CONNECT_TIMEOUT_S = 20.0
 EXIT_TIMEOUT_S = 2.0
-"""How long a worker may take to end before it is killed."""
 _EXIT_POLL_S = 0.005
 _MAX_LINE_LENGTH = 200
 

@@ -1,7 +1,4 @@
-"""Manages the workers, with Locust's master on the engine's thread.
-
-Workers start once and then carry out one plan after another. Everything here happens on the engine's thread.
-"""
+"""Manages the workers, which start once and carry out plan after plan. Runs on the engine's thread."""
 
 from __future__ import annotations
 
@@ -41,7 +38,6 @@ CHECK_EVERY_S = 0.1
 LATE_S = 2.0
 """A worker that sends nothing for this long during a run is reported as late."""
 _READY_AGAIN_TIMEOUT_S = 3.0
-"""How long workers may take to be ready again after a run."""
 
 
 class Master:
@@ -77,10 +73,8 @@ class Master:
     # -- the wait for workers
 
     def wait_for_workers(self, on_wait: Callable[[WaitProgress], None]) -> None:
-        """Start the missing local workers, and wait until all workers have joined.
-
-        Raises WorkerError if a worker can't be started, too few join, or `cancel_wait` was called.
-        """
+        """Start the missing local workers, and wait until all workers have joined. Raises WorkerError if a worker can't
+        be started, too few join, or `cancel_wait` was called."""
         plan = self.plan
         wanted_local = plan.local - sum(worker.local is not None for worker in self.workers.values())
         started = [self._launcher.start() for _ in range(wanted_local)]
@@ -126,7 +120,6 @@ class Master:
         return local >= self.plan.local and len(ready) - local >= self.plan.remote
 
     def cancel_wait(self) -> None:
-        """Make `wait_for_workers` fail, now or as soon as it is called, until `reset_cancel`."""
         self._cancelled = True
 
     def reset_cancel(self) -> None:
@@ -149,8 +142,7 @@ class Master:
     # -- runs
 
     def begin_run(self, run: RunListener) -> list[WorkerRecord]:
-        """Return the workers that take part, and pass their reports to ``run`` until `end_run`. Raises WorkerError if
-        none."""
+        """Return the run's workers, whose reports go to ``run`` until `end_run`. Raises WorkerError without any."""
         until = now() + _READY_AGAIN_TIMEOUT_S
         while len(self.ready_workers()) < len(self.workers) and now() < until:
             gevent.sleep(0.01)
@@ -273,7 +265,6 @@ class Master:
 
 
 def wait_until(seconds: float, condition: Callable[[], bool]) -> bool:
-    """Yield to the hub until the condition holds; return False if it does not within ``seconds``."""
     until = time.monotonic() + seconds
     while not condition():
         if time.monotonic() >= until:

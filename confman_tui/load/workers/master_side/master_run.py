@@ -171,8 +171,7 @@ class DistributedRun:
     # -- the run
 
     def execute(self) -> RunOutcome:
-        """Run to the end. Raises WorkerError without workers, and re-raises errors of workers, greenlets and
-        callbacks."""
+        """Run to the end. Raises WorkerError without workers; re-raises worker, greenlet and callback errors."""
         plan, master = self._plan, self._master
         environment, runner = master.environment, master.runner
         chosen = user_class(plan.write_share)
@@ -242,7 +241,6 @@ class DistributedRun:
             raise WorkerError("no worker is left to generate load: " + "; ".join(self._problems[:3]))
 
     def _raise_fatal_error(self) -> None:
-        """Raise this process's fatal error, or else the workers' defect if no worker is left."""
         if self._fatal_error is not None:
             raise self._fatal_error
         if self._worker_defect and not self._workers:

@@ -64,7 +64,6 @@ class SecondsMerger:
         return any(reached != inf for reached in self._last_number_by_worker.values())
 
     def _next_is_complete(self) -> bool:
-        """Return whether all expected workers have reported the next second; False if none is expected."""
         return self._expects_workers() and all(
             reached >= self._next_number for reached in self._last_number_by_worker.values()
         )

@@ -12,8 +12,7 @@ from confman_tui.load.workers.protocol.messages import FromMaster, Pulse, RunMes
 
 _SPARE_MESSAGES = 5_000
 _MESSAGES_PER_S = 500
-"""The message rate limit per worker. A worker sends some sixty a second, but they queue up while this program is
-paused."""
+"""Limit per worker, which sends some sixty a second; but messages queue up while this program is paused."""
 
 
 @dataclass

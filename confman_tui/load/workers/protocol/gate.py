@@ -79,10 +79,8 @@ class Gatekeeper(Protocol):
 
 
 def min_wire_bytes(size: int) -> int:
-    """Return the minimum bytes that a message part of this size takes on the wire.
-
-    CurveZMQ adds 33 (rfc.zeromq.org/spec/26: name, nonce, box, flags), and ZMTP 2 or 9 (rfc.zeromq.org/spec/23).
-    """
+    """Return the minimum wire size of a message part: CurveZMQ adds 33 bytes (rfc.zeromq.org/spec/26: name, nonce, box,
+    flags), and ZMTP 2 or 9 (rfc.zeromq.org/spec/23)."""
     return size + 33 + (2 if size + 33 <= 255 else 9)
 
 
@@ -104,7 +102,6 @@ class GatedConnection:
         self._router: Any = None
         self._bytes_to_peer = 0
         self._delivering = False
-        """Whether a whole message is waiting for room in the gatekeeper's queue."""
         self._closed_by_peer = False
         self._dropped_by_libzmq = False
         """Whether libzmq ended the connection, for a missing token, another protocol or an oversized part."""
@@ -130,7 +127,6 @@ class GatedConnection:
         return self._outbound_greenlet
 
     def close(self, *, refused: bool = False) -> None:
-        """End the connection at once, and free its buffers in libzmq."""
         if self.closed:
             return
         self.closed = True
@@ -182,7 +178,6 @@ class GatedConnection:
         self._reader = gevent.spawn(self._deliver_messages)
 
     def _forward_to_libzmq(self, data: bytes) -> None:
-        """Forward the peer's bytes until either side closes (OSError). Raises BadSender for an endless message."""
         while data and not self._outbound_greenlet.ready():
             self._keeper.make_room(self)
             self.buffered_bytes += len(data)
@@ -230,7 +225,6 @@ class GatedConnection:
         return (MAX_BUFFERED_BYTES if self.authenticated else MAX_HANDSHAKE_BYTES) - self.buffered_bytes
 
     def _wait_for_room(self) -> None:
-        """Wait until the buffer has room. Raises BadSender if it stays full without a whole message."""
         checks = 0
         while self._free_bytes <= 0 and not self._outbound_greenlet.ready():
             self._progress.clear()
@@ -251,7 +245,6 @@ class GatedConnection:
         return self._delivering or bool(self._router.getsockopt(zmq.EVENTS) & zmq.POLLIN)
 
     def _drain(self) -> None:
-        """Deliver the messages that were complete before the peer closed the connection."""
         self._closed_by_peer = True
         with contextlib.suppress(OSError):
             self._unix_socket.shutdown(socket.SHUT_WR)

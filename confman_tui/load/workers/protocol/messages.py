@@ -81,7 +81,7 @@ class ClockRequest(msgspec.Struct, frozen=True, tag=True):
     """A worker's request for the master's time."""
 
     at: Timestamp
-    """On the worker's clock."""
+    """The time of sending, on the worker's clock."""
 
 
 class PlanTaken(msgspec.Struct, frozen=True, tag=True):
@@ -115,7 +115,7 @@ class WritesReported(msgspec.Struct, frozen=True, tag=True):
 
 
 class Pulse(msgspec.Struct, frozen=True, tag=True):
-    """The worker's state, several times a second."""
+    """A worker's status report, sent several times a second: its users and its requests in flight."""
 
     run: Number
     users: UserCount
@@ -135,7 +135,7 @@ class WorkerDrained(msgspec.Struct, frozen=True, tag=True):
 
     run: Number
     ended: Timestamp
-    """On the master's clock."""
+    """When the last request ended, on the master's clock."""
     requests: Annotated[int, Meta(ge=0, le=10**12)]
     reported: Annotated[int, Meta(ge=0, le=10**12)]
     """Requests in Locust's own reports."""
@@ -162,14 +162,13 @@ class ClockResponse(msgspec.Struct, frozen=True, tag=True):
 
     asked: Timestamp
     at: Timestamp
-    """On the master's clock."""
+    """When the request was received, on the master's clock."""
 
 
 class PrepareRun(msgspec.Struct, frozen=True, tag=True):
     """Prepare this plan, and wait for `BeginRun`."""
 
     run: Number
-    """Number of the run; every message about the run carries it."""
     plan: RunPlan
     """With this worker's part of the rate, and without the fields that stay with the master."""
     share: WorkerShare
@@ -191,7 +190,7 @@ class BeginRun(msgspec.Struct, frozen=True, tag=True):
     """Begin the prepared run."""
 
     started: Timestamp
-    """On the master's clock."""
+    """The run's start, on the master's clock."""
 
 
 class UseTargets(msgspec.Struct, frozen=True, tag=True):
@@ -239,10 +238,8 @@ class WriteBatch:
         return not self._started and not self._ended
 
     def take(self, run: int, offset_s: float) -> WritesReported:
-        """Remove and return up to `MAX_WRITES_PER_REPORT` starts and ends, with ``offset_s`` added to their times.
-
-        A write's start is never reported after its end.
-        """
+        """Remove and return up to `MAX_WRITES_PER_REPORT` starts and ends, with ``offset_s`` added to their times. A
+        write's start is never reported after its end."""
         starts, self._started = self._started[:MAX_WRITES_PER_REPORT], self._started[MAX_WRITES_PER_REPORT:]
         max_ended = 0 if self._started else MAX_WRITES_PER_REPORT
         ends, self._ended = self._ended[:max_ended], self._ended[max_ended:]

@@ -51,14 +51,11 @@ class WorkerReportChecker:
         self._last_second_number = 0
         self._writes = 0
         self.requests = 0
-        """The requests in the worker's per-second counts so far."""
         self.locust_requests = 0
-        """The requests in the worker's Locust statistics so far."""
         self._locust_seconds: set[int] = set()
-        """The seconds that those statistics cover, on the worker's clock."""
+        """The seconds that the worker's Locust statistics cover, on its own clock."""
 
     def check_second(self, message: SecondCounted, began: float, at: float, nodes: Collection[str]) -> None:
-        """Check one second's counts, received at ``at``, of a run that began at ``began``."""
         counts = message.counts
         if not self._last_second_number < message.number <= at - began + _MAX_SECONDS_AHEAD:
             raise Implausible("a second out of turn")
@@ -78,7 +75,6 @@ class WorkerReportChecker:
         self.requests += counts.requests
 
     def check_writes(self, message: WritesReported, began: float, at: float, nodes: Collection[str]) -> None:
-        """Check writes, received at ``at``, of a run that began at ``began``."""
         self._writes += max(len(message.started), len(message.ended))
         if self._writes > _MAX_WRITES_PER_S * (at - began + MAX_CLOCK_ERROR_S):
             raise Implausible("more writes than a process can send")
@@ -103,10 +99,8 @@ class WorkerReportChecker:
         return write.kind in self._kinds and keys is not None and keys.contains(write.namespace, write.key)
 
     def stats(self, report: Stats, lasted_s: float) -> None:
-        """Check Locust's own statistics, ``lasted_s`` seconds into the run.
-
-        Locust stores a count for every second that a report names, by the worker's system clock, which may be wrong.
-        """
+        """Check Locust's statistics, ``lasted_s`` seconds into the run. Locust stores a count for every second that a
+        report names, by the worker's system clock, which may be wrong."""
         for entry in (*report["stats"], report["stats_total"]):
             if any(bucket_response_time(taken) != taken for taken in entry["response_times"]):
                 raise Implausible("times that Locust does not count")

@@ -1,7 +1,7 @@
 """Locust's two sockets with CURVE, ZeroMQ's encryption: without the workers' token, nobody can send or read anything.
 
 The master's key pair is derived from the token. A worker needs its public half, which is never sent, for its very first
-message (CurveZMQ, rfc.zeromq.org/spec/26: a box for that key), and only the master can answer that. Each connection has
+message (CurveZMQ, rfc.zeromq.org/spec/26: a box for that key), and only the master can respond. Each connection has
 keys of its own, and each message a number that must rise. So:
 
 - nobody without the token can join or have a message decoded: libzmq drops the connection in the handshake, even if it
@@ -59,10 +59,8 @@ _MONITOR_ADDRESS = "inproc://handshakes"
 
 
 def master_keys(token: str) -> tuple[bytes, bytes]:
-    """Derive the master's public and secret key, in Z85 for libzmq, from a token in hex digits.
-
-    A Curve25519 secret key is any 32 bytes, so a keyed hash of a label gives one (as HKDF's expansion, RFC 5869).
-    """
+    """Derive the master's public and secret key, in Z85, from a hex token. A Curve25519 secret key is any 32 bytes, so
+    a keyed hash of a label suffices (as in HKDF's expansion, RFC 5869)."""
     secret = z85.encode(hmac.digest(bytes.fromhex(token), b"confman-tui workers: key of the master", "sha256"))
     return zmq.curve_public(secret), secret
 
@@ -109,8 +107,7 @@ class MasterSocket:
         return sum(each.buffered_bytes for each in self._connections.values())
 
     def recv_from_client(self) -> tuple[str, Message]:
-        """Return the next valid message with its connection's id, dropping invalid ones. Raises RPCError once
-        closed."""
+        """Return the next valid message with its connection's id. Raises RPCError once the socket is closed."""
         while not self._closing:
             connection, data = self._queue.get()
             if connection is None:
@@ -160,10 +157,8 @@ class MasterSocket:
         return not self._queue.empty()
 
     def make_room(self, connection: GatedConnection) -> None:
-        """Close the largest unjoined connections while together they exceed `MAX_UNJOINED_BYTES`.
-
-        So they can't use up the room of joined workers, and one of them can't crowd out the others.
-        """
+        """Close the largest unjoined connections while together they exceed `MAX_UNJOINED_BYTES`, so that they crowd
+        out neither joined workers nor each other."""
         if not self._is_unjoined(connection):
             return
         unjoined = [each for each in self._connections.values() if self._is_unjoined(each)]
@@ -274,8 +269,7 @@ class WorkerSocket(BaseSocket):
         zmq_socket.connect(f"tcp://{host_port(self.host, self._port)}")
 
     def send(self, msg: Message) -> None:
-        """Send a message without waiting. Raises RPCError if libzmq gave up because the peer speaks another
-        protocol."""
+        """Send without waiting. Raises RPCError if libzmq gave up because the peer speaks another protocol."""
         data = msg.serialize()  # type: ignore[no-untyped-call]
         socket: Any = self.socket
         try:

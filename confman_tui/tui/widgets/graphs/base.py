@@ -51,8 +51,8 @@ class PictureWidget(DirectCellsWidget):
         return self._role_numbers.setdefault(role, len(self._role_numbers))
 
     def paint(self, rows: Sequence[Row], roles: Sequence[str] | None = None, size: Size | None = None) -> None:
-        """Show these rows, unless they were drawn for an outdated ``size``. Their style numbers are indexes into
-        ``roles`` or, if that is None, come from `role_number`."""
+        """Show rows unless drawn for an outdated ``size``. Style numbers index ``roles``, or come from
+        `role_number`."""
         if size is not None and size != self.size:
             return
         if roles is not None:
@@ -140,7 +140,6 @@ class PictureWidget(DirectCellsWidget):
         return content
 
     def refresh(self, *regions: Region, **options: Any) -> Self:
-        """Refresh as `Widget.refresh` does, except while a border's text is being set."""
         if self._suppress_refresh:
             return self
         return super().refresh(*regions, **options)

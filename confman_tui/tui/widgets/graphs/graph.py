@@ -125,7 +125,6 @@ class TimeGraph(GraphWidget):
         self.plot = self.PLOT()
 
     def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
-        """Return the function that builds this period's spec. ``names`` maps base URLs to short names."""
         self.plot.names = names
         return partial(self.plot.spec, axis, history)
 

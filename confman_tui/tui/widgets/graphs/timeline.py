@@ -1,4 +1,4 @@
-"""The cluster's timeline: who led, who followed, when writes went through, in which term."""
+"""The cluster's timeline: leaders, followers, acknowledged writes and Raft terms over time."""
 
 from __future__ import annotations
 
@@ -57,7 +57,6 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             """Seconds since the epoch; None when there is no cursor."""
 
     def __init__(self, window: TimeWindow, *, writes: bool = True, id: str | None = None) -> None:
-        """Create the timeline on the graphs' ``window``; ``writes`` says whether writes have a lane."""
         super().__init__(id=id)
         self._window = window
         self._lanes = Lanes(writes=writes)
@@ -116,7 +115,6 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         self.action_scroll_time(0.1)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Let escape through unless there is a cursor to remove."""
         return self._cursor_time is not None or self._hover is not None if action == "drop_cursor" else True
 
     def action_move(self, cells: int) -> None:
@@ -199,7 +197,6 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         return parts
 
     def _moment_parts(self, moment: Moment) -> list[TitlePart]:
-        """Return the state at the cursor as subtitle parts, the most important first."""
         parts: list[TitlePart] = [(format_clock(moment.at, tenths=True), "text bold")]
         parts += [
             (f"{FAULT_GLYPH} {fault.kind.value} {name_of(fault.node, self._names)}", "warn") for fault in moment.faults
