@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Literal
 
 from confman_tui import docs
 from confman_tui.core import errors
-from confman_tui.core.local_limits import check_threads, exit_reason_of
+from confman_tui.core.local_limits import check_can_start_threads, exit_reason_of
 from confman_tui.core.paths import config_file, ensure_home
 from confman_tui.core.streams import check_terminal_supports_tui, open_missing_streams, try_print, write_result
 from confman_tui.settings import ResolvedSettings, Settings, check_keys, resolve, themes
@@ -142,7 +142,7 @@ def _run(resolved: ResolvedSettings) -> int:
 
         write_result(results_only(settings.output_dir, as_json=settings.json))
         return errors.EXIT_OK
-    check_threads(_THREADS + _THREADS_OF_CHILD * (settings.workers + settings.demo * settings.demo_nodes))
+    check_can_start_threads(_THREADS + _THREADS_OF_CHILD * (settings.workers + settings.demo * settings.demo_nodes))
     if (
         settings.headless
         or settings.command in (CAPACITY, CLEAN, DRILL, STATUS, SWEEP)

@@ -17,7 +17,7 @@ from confman_tui.api.pipe_messages import CONNECT, CommandReply, CommandRequest,
 from confman_tui.api.result import Result, run_metrics
 from confman_tui.core import errors
 from confman_tui.core.child_process import pipes
-from confman_tui.core.child_process.start import ChildProcess, environment
+from confman_tui.core.child_process.start import ChildProcess, child_environment
 
 _Scalar = str | int | float | timedelta | os.PathLike[str]
 FlagValue = _Scalar | Iterable[_Scalar] | Mapping[str, _Scalar] | None
@@ -68,7 +68,7 @@ class Cluster:
             stdout=subprocess.PIPE,
             stderr=subprocess.DEVNULL,
             process_group=0,
-            env=environment(),
+            env=child_environment(),
         )
         self._close_once = weakref.finalize(self, _stop, self._process, os.getpid())
         try:

@@ -35,12 +35,12 @@ class StalledWriteCounter:
     def with_stalled_writes(self, election: Election) -> Election:
         if election.first_write_s is None:
             return election
-        again = election.origin + election.first_write_s
-        stuck = [one for one in tuple(self._slow) if one[0] < again < one[1] - STALL_THRESHOLD_S]
-        if stuck:
-            node = " ".join(sorted({one[2] for one in stuck}))
-            longest = max(ended - sent for sent, ended, _ in stuck)
-            election = replace(election, stuck_writes=len(stuck), stuck_s=longest, stuck_on=node)
+        resumed_at = election.origin + election.first_write_s
+        stalled = [one for one in tuple(self._slow) if one[0] < resumed_at < one[1] - STALL_THRESHOLD_S]
+        if stalled:
+            node = " ".join(sorted({one[2] for one in stalled}))
+            longest = max(ended - sent for sent, ended, _ in stalled)
+            election = replace(election, stuck_writes=len(stalled), stuck_s=longest, stuck_on=node)
         self._waiting[election.origin] = election
         return election
 

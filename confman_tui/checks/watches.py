@@ -120,7 +120,7 @@ class _DeliveryAudit:
         if position is None:
             self._positions[operation.client] = _Position(operation.revision)
         elif operation.outcome is WriteOutcome.CONFLICT:
-            self.counts["compacted"] += len(self._between(position.revision, operation.revision + 1))
+            self.counts["compacted"] += len(self._indexes_between(position.revision, operation.revision + 1))
             position.revision = operation.revision
         else:
             self.counts["resumed" if operation.ok else "moved_at_end"] += 1
@@ -130,34 +130,36 @@ class _DeliveryAudit:
         position = self._positions.setdefault(event.client, _Position(0))
         self.counts["events"] += 1
         if event.value != written:
-            self._violation("wrong", event, f"got value {event.value} for revision {revision}, which wrote {written}")
+            self._add_violation(
+                "wrong", event, f"got value {event.value} for revision {revision}, which wrote {written}"
+            )
         elif self.every_event and (acknowledged := self._acknowledged.get(written, revision)) != revision:
-            self._violation("wrong", event, f"got the value of revision {acknowledged} for revision {revision}")
+            self._add_violation("wrong", event, f"got the value of revision {acknowledged} for revision {revision}")
         if revision > position.revision:
-            if self.every_event and self._between(position.revision, revision):
+            if self.every_event and self._indexes_between(position.revision, revision):
                 position.gaps.append((position.revision, event))
             position.revision = revision
         elif self.every_event:
             gap = bisect_left(position.gaps, revision, key=lambda one: one[0]) - 1
             if gap >= 0 and revision < position.gaps[gap][1].revision and revision not in position.late:
                 position.late.add(revision)
-                self._violation("out_of_order", event, f"got revision {revision} after {position.revision}")
+                self._add_violation("out_of_order", event, f"got revision {revision} after {position.revision}")
             else:
-                self._violation("duplicated", event, f"got revision {revision} again")
+                self._add_violation("duplicated", event, f"got revision {revision} again")
 
     def _count_missing(self, position: _Position) -> None:
         for before, event in position.gaps:
-            skipped = (self._revisions[index] for index in self._between(before, event.revision))
+            skipped = (self._revisions[index] for index in self._indexes_between(before, event.revision))
             if missing := [revision for revision in skipped if revision not in position.late]:
                 more = f" and {len(missing) - 1:,} more" if len(missing) > 1 else ""
                 text = f"got revision {event.revision}, but never {missing[0]}{more}"
-                self._violation("missing", event, text, len(missing))
+                self._add_violation("missing", event, text, len(missing))
 
-    def _between(self, low: int, high: int) -> range:
+    def _indexes_between(self, low: int, high: int) -> range:
         """Return the indexes of the known revisions strictly between ``low`` and ``high``."""
         return range(bisect_right(self._revisions, low), bisect_left(self._revisions, high))
 
-    def _violation(self, kind: str, event: Operation, text: str, count: int = 1) -> None:
+    def _add_violation(self, kind: str, event: Operation, text: str, count: int = 1) -> None:
         self.counts[kind] += count
         if len(self.examples) < _MAX_EXAMPLES:
             self.examples.append((event, text))
@@ -177,7 +179,7 @@ def check_watches(history: RunHistory) -> Finding | None:
         metrics |= dict.fromkeys(("missing", "duplicated", "out_of_order"))
     metrics |= dict.fromkeys(("p50_ms", "p99_ms", "max_ms"))
     metrics |= {"longest_silence_s": silence_s, "longest_silence_member": times.silence.lane or None}
-    status, brief, summary = _verdict(delivery)
+    status, brief, summary = _delivery_verdict(delivery)
     notes = []
     for node, latencies in sorted(times.latencies.items()):
         p50, p99, worst = (rank / 100 for rank in nearest_ranks(latencies, (50, 99, 100)))
@@ -195,7 +197,7 @@ def check_watches(history: RunHistory) -> Finding | None:
     return Finding("watches", status, summary, brief=brief, metrics=metrics, evidence=evidence)
 
 
-def _verdict(delivery: _DeliveryAudit) -> tuple[FindingStatus, str, str]:
+def _delivery_verdict(delivery: _DeliveryAudit) -> tuple[FindingStatus, str, str]:
     counts = delivery.counts
     events, watchers = f"{counts['events']:,} events", f"of {delivery.watchers:,} watchers"
     if found := [f"{counts[name]:,} {text}" for name, text in _VIOLATIONS.items() if counts[name]]:

@@ -167,20 +167,20 @@ class ClusterClient:
 
     async def delete_namespace(self, node: str, namespace: str) -> bool:
         """Delete a namespace with its entries; False when the system says that there was none."""
-        answer = await self._namespace_request(node, self.system.delete(namespace))
-        return answer.outcome.meaning is not Meaning.MISSING
+        response = await self._namespace_request(node, self.system.delete(namespace))
+        return response.outcome.meaning is not Meaning.MISSING
 
     async def _namespace_request(self, node: str, request: Request) -> NodeResponse:
-        answer = await self.invoke(node, request)
-        if answer.outcome.meaning in (Meaning.DONE, Meaning.MISSING):
-            return answer
-        if answer.outcome.meaning is Meaning.FORBIDDEN and self.system.facts.has_namespaces:
+        response = await self.invoke(node, request)
+        if response.outcome.meaning in (Meaning.DONE, Meaning.MISSING):
+            return response
+        if response.outcome.meaning is Meaning.FORBIDDEN and self.system.facts.has_namespaces:
             raise KeyReadOnlyError(
-                f"{answer.status} from {self._short_names.get(answer.node, answer.node)}: this key "
+                f"{response.status} from {self._short_names.get(response.node, response.node)}: this key "
                 "may not create or delete "
                 "namespaces, which requires an admin key"
             )
-        raise self._error_of(answer)
+        raise self._error_of(response)
 
     # Entries
 
@@ -209,13 +209,13 @@ class ClusterClient:
         read = self.system.read(namespace, key, consistency=self._consistency)
         if local and isinstance(self.system, ForwardsReads):
             read = self.system.local_read(namespace, key)
-        answer = await self._request(node, read.request, missing_ok=True, limit=bounds.entry_bytes(value_bytes))
-        if answer.outcome.meaning is Meaning.MISSING:
+        response = await self._request(node, read.request, missing_ok=True, limit=bounds.entry_bytes(value_bytes))
+        if response.outcome.meaning is Meaning.MISSING:
             return None
         try:
-            value = read.value(answer.body)
+            value = read.value(response.body)
         except ValueError:
-            raise unknown_system_error(answer, self.system) from None
+            raise unknown_system_error(response, self.system) from None
         return None if value is None else Entry(namespace, key, value)
 
     async def put_entry(self, node: str, namespace: str, key: str, value: str) -> None:
@@ -241,12 +241,12 @@ class ClusterClient:
     def _prepare_put(self, namespace: str, key: str, value: str) -> tuple[Request, Callable[[bytes], bool]]:
         writer = self.system.writer(namespace, key)
         path, body, proof = writer("", self.system.encoded(value.encode()))
-        return Request(writer.method, path, body, writer.headers), lambda answer: writer.is_done(answer, proof)
+        return Request(writer.method, path, body, writer.headers), lambda response: writer.is_done(response, proof)
 
     async def delete_entry(self, node: str, namespace: str, key: str) -> bool:
         """Delete an entry; False when the system says that there was none."""
-        answer = await self._request(node, self.system.delete(namespace, key), missing_ok=True)
-        return answer.outcome.meaning is not Meaning.MISSING
+        response = await self._request(node, self.system.delete(namespace, key), missing_ok=True)
+        return response.outcome.meaning is not Meaning.MISSING
 
     async def count_entries(self, node: str, beginning: str = "") -> int:
         """Count the keys of all namespaces whose name starts with ``beginning``, except this program's leases."""
@@ -264,11 +264,11 @@ class ClusterClient:
         try:
             reader = self.system.status_reader() if self.system.facts.is_plugin else self.system
             while True:
-                answer = await self._exchange.send(node, reader.status_request, bounds.MAX_HEALTH_BYTES)
-                if (status := reader.status(answer.status, answer.body)) is not None:
+                response = await self._exchange.send(node, reader.status_request, bounds.MAX_HEALTH_BYTES)
+                if (status := reader.status(response.status, response.body)) is not None:
                     return status
         except StatusError as error:
-            if error.foreign and answer.status in PROXY_ERROR_STATUSES:
+            if error.foreign and response.status in PROXY_ERROR_STATUSES:
                 raise UnreachableError(f"{self._short_names.get(node, node)} {error}", PollKind.RESET) from None
             raise (UnknownSystemError if error.foreign else RejectedError)(str(error)) from None
         except (httpx.HTTPError, TimeoutError) as error:
@@ -288,16 +288,16 @@ class ClusterClient:
         request, parse_list = self.system.members_request, self.system.members
         if in_status is not None and self._members_denied:
             request, parse_list = self.system.status_request, in_status
-        answer = await self.invoke(node, request, bounds.MAX_HEALTH_BYTES)
-        if answer.outcome.meaning is Meaning.FORBIDDEN:
+        response = await self.invoke(node, request, bounds.MAX_HEALTH_BYTES)
+        if response.outcome.meaning is Meaning.FORBIDDEN:
             if in_status is not None and parse_list is not in_status:
                 self._members_denied = True  # for good, since a server may log each denied request
                 return await self.members(node)
-            raise KeyReadOnlyError(f"{answer.outcome.text}: it needs {self.system.members_permission}")
-        if answer.outcome.meaning is not Meaning.DONE:
-            raise self._error_of(answer)
+            raise KeyReadOnlyError(f"{response.outcome.text}: it needs {self.system.members_permission}")
+        if response.outcome.meaning is not Meaning.DONE:
+            raise self._error_of(response)
         with _translate_parse_errors(node, self.system):
-            listed = parse_list(answer.body)
+            listed = parse_list(response.body)
         if len(listed.members) > MAX_MEMBERS or not any(member.voter for member in listed.members):
             raise RejectedError(f"{node} lists no voter, or more than {MAX_MEMBERS} members")
         return listed
@@ -309,8 +309,8 @@ class ClusterClient:
             with suppress(ClusterError):
                 found = (await self.status(node)).vitals or found
             with suppress(ClusterError, ExpositionError):
-                answer = await self._request(node, Request("GET", metrics.path), limit=bounds.MAX_METRICS_BYTES)
-                quota, used = (gauge(answer.body, series) for series in metrics.space)
+                response = await self._request(node, Request("GET", metrics.path), limit=bounds.MAX_METRICS_BYTES)
+                quota, used = (gauge(response.body, series) for series in metrics.space)
                 found = replace(found, quota_bytes=quota or found.quota_bytes, db_in_use_bytes=used)
         return found
 
@@ -329,19 +329,19 @@ class ClusterClient:
         request, is_done = self._prepare_put(namespace, key, value)
         try:
             async with asyncio.timeout(timeout_s):
-                answer = await self._exchange.send(node, request, bounds.entry_bytes(len(request.body or b"")))
+                response = await self._exchange.send(node, request, bounds.entry_bytes(len(request.body or b"")))
         except (httpx.HTTPError, TimeoutError) as error:
             kind, detail = classify(error)
             return WriteAttempt(_OUTCOME_WITHOUT_RESPONSE.get(kind, WriteOutcome.UNKNOWN), detail, node, None)
         except Exception as error:
             return WriteAttempt(WriteOutcome.UNKNOWN, printable_line(str(error)) or type(error).__name__, node, None)
-        if answer.outcome.meaning is Meaning.DONE:
-            done = is_done(answer.body)
+        if response.outcome.meaning is Meaning.DONE:
+            done = is_done(response.body)
             outcome, detail = (WriteOutcome.ACKNOWLEDGED, "") if done else (WriteOutcome.UNKNOWN, "another answer")
-            return WriteAttempt(outcome, detail, answer.node, answer.status, answer.redirected)
-        outcome = WriteOutcome.REFUSED if answer.outcome.not_done else WriteOutcome.UNKNOWN
-        detail = f"{answer.status} {answer.outcome.text}".strip()
-        return WriteAttempt(outcome, detail, answer.node, answer.status, answer.redirected)
+            return WriteAttempt(outcome, detail, response.node, response.status, response.redirected)
+        outcome = WriteOutcome.REFUSED if response.outcome.not_done else WriteOutcome.UNKNOWN
+        detail = f"{response.status} {response.outcome.text}".strip()
+        return WriteAttempt(outcome, detail, response.node, response.status, response.redirected)
 
     # How a request goes
 
@@ -368,8 +368,8 @@ class ClusterClient:
             steps = start()
             request = next(steps)
             while True:
-                answer = await self._request(node, request_of(request), missing_ok=True, limit=limit)
-                request = steps.send(Response(answer.status, answer.body))
+                response = await self._request(node, request_of(request), missing_ok=True, limit=limit)
+                request = steps.send(Response(response.status, response.body))
         except StopIteration as end:
             with _translate_parse_errors(node, self.system):
                 return convert(end.value)
@@ -393,10 +393,10 @@ class ClusterClient:
     async def _request(
         self, node: str, request: Request, *, missing_ok: bool = False, limit: int | None = None, bulk: bool = False
     ) -> NodeResponse:
-        answer = await self.invoke(node, request, limit, bulk=bulk)
-        if answer.outcome.meaning is Meaning.DONE or (missing_ok and answer.outcome.meaning is Meaning.MISSING):
-            return answer
-        raise self._error_of(answer)
+        response = await self.invoke(node, request, limit, bulk=bulk)
+        if response.outcome.meaning is Meaning.DONE or (missing_ok and response.outcome.meaning is Meaning.MISSING):
+            return response
+        raise self._error_of(response)
 
     @asynccontextmanager
     async def _stream(
@@ -406,9 +406,9 @@ class ClusterClient:
         try:
             async with self._exchange.stream(node, request, limit) as (opened, blocks):
                 if opened.response.status_code != 200:
-                    answer = await self._exchange.read_error_response(opened)
-                    if answer.outcome.meaning is not Meaning.MISSING:
-                        raise self._error_of(answer)
+                    response = await self._exchange.read_error_response(opened)
+                    if response.outcome.meaning is not Meaning.MISSING:
+                        raise self._error_of(response)
                     yield opened, None
                 else:
                     yield opened, blocks
@@ -453,8 +453,8 @@ class ClusterClient:
                     break
         return made
 
-    def _error_of(self, answer: NodeResponse) -> ClusterError:
-        return error_of(answer, self._short_names.get(answer.node, answer.node), self.system)
+    def _error_of(self, response: NodeResponse) -> ClusterError:
+        return error_of(response, self._short_names.get(response.node, response.node), self.system)
 
     def _transport_error(self, node: str, error: httpx.HTTPError | TimeoutError) -> ClusterError:
         kind, detail = classify(error)

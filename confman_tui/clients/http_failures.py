@@ -19,8 +19,8 @@ _MAX_TEXT = 120
 def printable_line(text: str, limit: int = _MAX_TEXT) -> str:
     """Shorten untrusted text to one line without control characters."""
     head = text[: 4 * limit]
-    kept = " ".join("".join(char if char.isprintable() else " " for char in head).split())
-    return kept if len(kept) <= limit and len(text) <= 4 * limit else kept[: limit - 1] + "…"
+    clean = " ".join("".join(char if char.isprintable() else " " for char in head).split())
+    return clean if len(clean) <= limit and len(text) <= 4 * limit else clean[: limit - 1] + "…"
 
 
 def classify(error: BaseException) -> tuple[PollKind, str]:

@@ -61,9 +61,10 @@ def format_location(location: str) -> str:
         node = normalise(f"{scheme}://{authority}")
         if node is not None:
             return _truncate(node)
-    kept = re.split(r"[?#]", text.rpartition("@")[2], maxsplit=1)[0]
+    stripped = re.split(r"[?#]", text.rpartition("@")[2], maxsplit=1)[0]
     return (
-        _truncate("".join(char for char in kept if char.isascii() and char.isprintable()).strip()) or "unreadable text"
+        _truncate("".join(char for char in stripped if char.isascii() and char.isprintable()).strip())
+        or "unreadable text"
     )
 
 

@@ -51,12 +51,12 @@ def error_of(response: NodeResponse, name: str, system: System) -> ClusterError:
         return (NotReplicatedError if transient else RejectedError)(f"{response.status} from {name}: {text}")
     if meaning not in _ERRORS:
         return unknown_system_error(response, system)
-    kind, words = _ERRORS[meaning]
+    kind, message = _ERRORS[meaning]
     if meaning in (Meaning.BUSY, Meaning.REJECTED):
-        words = text or words
+        message = text or message
     elif text and system.facts.is_plugin:
-        words = text
-    return kind(f"{response.status} from {name}: {system.facts.explain(response.outcome) or words}")
+        message = text
+    return kind(f"{response.status} from {name}: {system.facts.explain(response.outcome) or message}")
 
 
 def unknown_system_error(response: NodeResponse, system: System) -> UnknownSystemError:

@@ -47,9 +47,9 @@ class LaggingNode:
 
     def describe(self, now: float, waiting_since: float | None = None) -> str:
         """Return text such as ``not ready for 30 s``, plus the length of our wait if that was longer."""
-        held = max(0.0, now - self.since)
-        text = f"{self.why} for {held:.0f} s"
-        if waiting_since is not None and now - waiting_since > held + 1.0:
+        behind_s = max(0.0, now - self.since)
+        text = f"{self.why} for {behind_s:.0f} s"
+        if waiting_since is not None and now - waiting_since > behind_s + 1.0:
             text += f", not caught up for {now - waiting_since:.0f} s"
         return text
 

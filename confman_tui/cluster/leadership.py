@@ -268,7 +268,7 @@ class ClusterRecord:
             return node.polled_after(node.jump_seen_at) and not self.contested(node)
         return True
 
-    def update_leader(self, asked: NodeRecord, poll: Poll) -> bool:
+    def update_leader(self, polled: NodeRecord, poll: Poll) -> bool:
         """Decide again who leads, after `take`; True if the leader or its term changed."""
         able = [node for node in self.nodes.values() if self._leads(node)]
         present = self.nodes.get(self.leader or "")
@@ -281,15 +281,15 @@ class ClusterRecord:
                 if not node.claim_jumped_term and self.follower_count(node) > self.follower_count(chosen):
                     chosen = node
         if chosen is None:
-            return self._settle_unlisted(asked, poll)
+            return self._update_from_followers(polled, poll)
         changed = self._set_leader(chosen.url, chosen.raft_id or chosen.url, chosen.term, poll.sent)
         chosen.claim_jumped_term = False
         chosen.led_term = chosen.term
-        if changed or chosen is asked:
+        if changed or chosen is polled:
             self.last_led_at = chosen.poll.sent if chosen.poll is not None else None
         return changed
 
-    def _settle_unlisted(self, asked: NodeRecord, poll: Poll) -> bool:
+    def _update_from_followers(self, polled: NodeRecord, poll: Poll) -> bool:
         known = (self._leader_id if self.leader is not None else None, self.leader_term)
         follower = follower_of_unlisted_leader(self.nodes.values(), self.proven_term, known) or serving_follower(
             self.nodes, self.proven_term
@@ -299,7 +299,7 @@ class ClusterRecord:
             return changed
         term = self.leader_term if follower.proxy and follower.leader_id == known[0] else follower.term
         changed = self._set_leader(follower.named_leader, follower.leader_id, term, poll.sent)
-        if changed or asked.named_leader == self.leader:
+        if changed or polled.named_leader == self.leader:
             self.last_led_at = poll.sent
         return changed
 

@@ -43,7 +43,7 @@ Identify = Callable[[Mapping[str, str], str, Meaning], Awaitable[Mapping[str, st
 
 
 def parse_response(
-    node: str, sent: float, answered: float, status: int, body: bytes, system: StatusReader = CONFMAN
+    node: str, sent: float, received: float, status: int, body: bytes, system: StatusReader = CONFMAN
 ) -> Poll | None:
     """Make a `Poll` from an HTTP response; None if the poll needs a further request. Never raises."""
     try:
@@ -51,7 +51,7 @@ def parse_response(
     except StatusError as error:
         other = PollKind.RESET if status in PROXY_ERROR_STATUSES else PollKind.NOT_CONFMAN
         kind = other if error.foreign else PollKind.WRONG
-        return Poll(node, sent, answered, kind, detail=str(error))
+        return Poll(node, sent, received, kind, detail=str(error))
     if said is None:
         return None
     leader = said.leader
@@ -59,12 +59,12 @@ def parse_response(
         leader = normalise(leader)
         if leader is None:
             detail = f"leader {printable_line(json.dumps(said.leader), 60)} is not a node address"
-            return Poll(node, sent, answered, PollKind.WRONG, detail=detail)
+            return Poll(node, sent, received, PollKind.WRONG, detail=detail)
     role = "leader" if said.leads else "follower"
     return Poll(
         node,
         sent,
-        answered,
+        received,
         PollKind.ANSWER,
         ready=said.ready,
         role=role,
@@ -154,12 +154,12 @@ class _NodePoller:
             while poll is None:
                 asked, requests = self._clock(), requests + 1
                 status, body = await self._send(reader.status_request)
-                answered, was_connected, self._connected = self._clock(), self._connected, True
-                if self._slow_to_connect and not was_connected and answered - asked > self._deadline_s:
-                    sent = answered  # a response counts for its time of sending: repeat, now that we are connected
+                received, was_connected, self._connected = self._clock(), self._connected, True
+                if self._slow_to_connect and not was_connected and received - asked > self._deadline_s:
+                    sent = received  # a response counts for its time of sending: repeat, now that we are connected
                     continue
-                self._slow_to_connect = (answered - asked) * 2 * HANDSHAKES > self._deadline_s
-                poll = parse_response(self._node, sent, answered, status, body, reader)
+                self._slow_to_connect = (received - asked) * 2 * HANDSHAKES > self._deadline_s
+                poll = parse_response(self._node, sent, received, status, body, reader)
         except Exception as error:
             # The error becomes the node's state: if the poller ended, the node would no longer be watched.
             refused = isinstance(error, _BadResponseError)

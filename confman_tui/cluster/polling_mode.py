@@ -119,14 +119,14 @@ class PollingMode:
 
     def polled(self, poll: Poll, changed: bool) -> bool:
         """Record a poll; return whether it started fast mode. ``changed``: it changed a leader, term or state."""
-        answered = poll.kind is PollKind.ANSWER
-        before, self._last_poll_succeeded[poll.node] = self._last_poll_succeeded.get(poll.node, True), answered
-        if changed and not (self._starting and answered):
+        responded = poll.kind is PollKind.ANSWER
+        before, self._last_poll_succeeded[poll.node] = self._last_poll_succeeded.get(poll.node, True), responded
+        if changed and not (self._starting and responded):
             return self.report_trouble(poll.answered, f"{poll.node}: {_format_change(poll)}")
         # only a node's first failed poll is a sign of trouble
-        if before and not answered:
+        if before and not responded:
             return self.report_trouble(poll.answered, f"{poll.node}: {poll.detail or poll.kind.value}")
-        if answered and poll.answered - poll.sent > LATE_POLL_S:
+        if responded and poll.answered - poll.sent > LATE_POLL_S:
             return self.report_trouble(poll.answered, f"{poll.node}: its answer was late")
         return False
 

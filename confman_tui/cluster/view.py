@@ -172,18 +172,18 @@ class ViewMachine:
             else f"follows {self._name(node.named_leader)}"
         )
 
-    def _update_states(self, asked: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
+    def _update_states(self, polled: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
         known = self._known
-        if known.leads_or_is_elected(asked):
-            asked.not_leading_since = None
-        elif asked.not_leading_since is None or asked.not_leading_since > poll.sent:
-            asked.not_leading_since = poll.sent
+        if known.leads_or_is_elected(polled):
+            polled.not_leading_since = None
+        elif polled.not_leading_since is None or polled.not_leading_since > poll.sent:
+            polled.not_leading_since = poll.sent
         for node in known.nodes.values():
             state = known.state(node)
             if state is node.view.state:
                 continue
             before, node.view = node.view.state, replace(node.view, state=state, since=poll.sent)
-            own = uncertainty_s if node is asked else 0.0
+            own = uncertainty_s if node is polled else 0.0
             if state is NodeState.FOLLOWER_OF_DEAD:
                 names = f"still names {self._name(node.named_leader)}"
                 self._emit(FactKind.FOLLOWS_DEAD_LEADER, poll, own, node.url, node.term, names)
@@ -205,21 +205,21 @@ class ViewMachine:
         else:
             # The old leader's name with a new term is a remnant. A node that was not polled before may have led for
             # long.
-            asked = named.poll is not None and named.view.state not in FAILED_STATES
-            if named.url == known.last_leader or not asked or not node.ready:
+            polled = named.poll is not None and named.view.state not in FAILED_STATES
+            if named.url == known.last_leader or not polled or not node.ready:
                 return
             how = f"named by {self._name(node.url)}"
         self._elected.add((named.url, term))
         self._emit(FactKind.ELECTED, poll, uncertainty_s, named.url, term, how)
 
-    def _note_claims(self, asked: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
+    def _note_claims(self, polled: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
         """Emit facts for nodes that claim to lead but don't: two in the same term, or one of an older term."""
         known = self._known
         for node in known.nodes.values():
             if node.view.state is not NodeState.STALE_LEADER or node.poll is None:
                 self._stale.discard(node.url)
                 continue
-            own = uncertainty_s if node is asked else 0.0
+            own = uncertainty_s if node is polled else 0.0
             if known.leader is not None and node.term == known.leader_term and self._has_terms:
                 if (node.url, node.term) not in self._split:
                     self._split.add((node.url, node.term))
@@ -254,8 +254,8 @@ class ViewMachine:
         live = [node for node in known.nodes.values() if node.responding and not node.proxy]
         named = {(node.named_leader if node.ready else None, node.term) for node in live}
         on, term = next(iter(named)) if len(named) == 1 else (None, -1)
-        all_asked = all(node.poll is not None for node in known.nodes.values()) or self._agreed
-        if term != known.term or not all_asked:
+        all_polled = all(node.poll is not None for node in known.nodes.values()) or self._agreed
+        if term != known.term or not all_polled:
             on = None
         if on != self._agreed_on:
             self._agreed_on, self._agreed_since = on, None if on is None else poll.sent

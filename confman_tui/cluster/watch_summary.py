@@ -32,10 +32,10 @@ class WatchSummary:
         """Each election's cause by its origin, so that an election measured again counts once."""
 
     def copy(self) -> WatchSummary:
-        kept = copy(self)
-        kept.causes = dict(self.causes)
-        kept.health = self.health.copy()
-        return kept
+        clone = copy(self)
+        clone.causes = dict(self.causes)
+        clone.health = self.health.copy()
+        return clone
 
     def take(self, news: ClusterView | Fact | Election) -> None:
         match news:

@@ -59,8 +59,8 @@ def _braille_substitutes(top: str, bottom: str, both: str) -> dict[int, str]:
     return {0x2800 + dots: halves[bool(dots & 0b11011), bool(dots & 0b11100100)] for dots in range(256)}
 
 
-def _translation_table(twins: dict[str, str]) -> dict[int, str]:
-    return {ord(sign): twin for twin, signs in twins.items() for sign in signs}
+def _translation_table(substitutes: dict[str, str]) -> dict[int, str]:
+    return {ord(sign): twin for twin, signs in substitutes.items() for sign in signs}
 
 
 ASCII = _translation_table(_ASCII_SUBSTITUTES) | _braille_substitutes("'", ".", ":")
@@ -70,7 +70,7 @@ CONSOLE |= _translation_table(_CONSOLE_SUBSTITUTES) | _braille_substitutes("▀"
 """A `str.translate` table for the glyphs that a console's font lacks."""
 
 
-def in_ascii(text: str) -> str:
+def to_ascii(text: str) -> str:
     """Convert text to ASCII: accents are dropped, and a character without a substitute becomes ``?``."""
     bare = (unicodedata.normalize("NFKD", letter)[0] for letter in text.translate(ASCII))
     return "".join(letter if letter.isascii() else "?" for letter in bare)

@@ -80,7 +80,7 @@ def error_chain(error: BaseException) -> Iterator[BaseException]:
             pending += current.exceptions
 
 
-def check_threads(count: int) -> None:
+def check_can_start_threads(count: int) -> None:
     """Raise RuntimeError unless ``count`` more threads can start. Some libraries would abort, leaving data on the
     cluster."""
     over, started = threading.Event(), []

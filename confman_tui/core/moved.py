@@ -136,14 +136,16 @@ cluster.watch_mode > cluster.polling_mode: WatchMode>PollingMode agrees>all_foll
 cluster.watched > cluster.watch_summary: Watched>WatchSummary
 core.child_process.inside: keep_output_for_messages>reserve_stdout_for_messages
 core.child_process.pipes: line_of>encode_message MessageCutter>MessageDecoder CHUNK>READ_BYTES
-core.child_process.start: LEFT_OUT>EXCLUDED_ENV_PREFIXES KILLED_WITHIN_S>KILL_TIMEOUT_S
+core.child_process.start: environment>child_environment LEFT_OUT>EXCLUDED_ENV_PREFIXES KILLED_WITHIN_S>KILL_TIMEOUT_S
 core.errors: EXIT_UNEXPLAINED_READ>EXIT_NOT_LINEARIZABLE EXIT_UNJUDGED>EXIT_INCONCLUSIVE EXIT_LEFT>EXIT_DATA_LEFT_BEHIND
-core.lacking > core.local_limits: Lack>LocalLimit lacking>local_limit_of chain>error_chain reason_of>exit_reason_of
+core.lacking > core.local_limits: Lack>LocalLimit lacking>local_limit_of chain>error_chain
+  check_threads>check_can_start_threads reason_of>exit_reason_of
 core.paths: settle_home>ensure_home needed_folder>writable_folder_or_fallback
+core.percentiles: is_greatest>percentile_is_max
 core.saved_text > core.text_encoding: decoded>decode_text
 core.signals: heeded>unignored_exit_signals stand>install_exit_handlers handled>handle_exit_signals
   end_soon>schedule_forced_exit end>exit_program ENDING>EXIT_SIGNALS LEAVES_WITHIN_S>FORCED_EXIT_DELAY_S
-core.signs > core.glyphs
+core.signs > core.glyphs: in_ascii>to_ascii
 core.streams: write_what_can_not_be_encoded>install_encoding_fallbacks check_can_show>check_terminal_supports_tui
   IN_ASCII>ASCII_ERROR_HANDLER CONSOLE>CONSOLE_ENCODING
 demo.allocator > demo.raft.heap_trimmer: TRIM_EVERY_S>MIN_TRIM_INTERVAL_S
@@ -172,7 +174,7 @@ demo.log_matching > demo.raft.log_matching: Outcome>MatchResult heartbeat>as_hea
 demo.meta > demo.storage.meta
 demo.metrics > demo.raft.metrics: NodeMetrics>RaftMetrics
 demo.pending_writes > demo.raft.pending_writes: Done>CommitCallback
-demo.ports > demo.processes.ports: taken>port_taken_error
+demo.ports > demo.processes.ports: choose>choose_ports taken>port_taken_error
 demo.prevote > demo.raft.prevote: ASK_AGAIN_S>RETRY_INTERVAL_S
 demo.processes: Node>demo.processes.node_processes.NodeProcess Processes>demo.processes.node_processes.ProcessCluster
 demo.pysyncobj_hacks > demo.raft.pysyncobj_hacks: use>install_storage
@@ -185,7 +187,7 @@ demo.remover > demo.processes.remover: TRIES>MAX_ATTEMPTS EVERY_S>RETRY_INTERVAL
 demo.resource > demo.server.resource: Call>AsgiRequest BODY_LIMIT>MAX_BODY_BYTES KEYS>API_KEYS
 demo.server: run>demo.server.runner.run log>demo.server.runner.log BACKLOG>demo.server.runner.BACKLOG
   KEEP_ALIVE_S>demo.server.runner.KEEP_ALIVE_S FOLDER_WAIT_S>demo.server.runner.FOLDER_WAIT_S
-demo.snapshot > demo.storage.snapshot
+demo.snapshot > demo.storage.snapshot: slices>row_slices
 demo.snapshot_file > demo.storage.snapshot_file: Writer>SnapshotWriter Reader>SnapshotReader
 demo.storage: Storage>demo.storage.startup.Storage open_storage>demo.storage.startup.open_storage
   align_journal>demo.storage.startup.align_journal SNAPSHOT>demo.storage.startup.SNAPSHOT
@@ -203,14 +205,16 @@ faults.local_process: shown_command>format_command hidden_secrets>redact_secrets
 faults.node_return > faults.node_recovery: NodeReturn>NodeRecovery
 faults.report: failed_to_return>failed_to_recover no_return_text>no_recovery_text early_return_text>external_undo_text
 faults.return_meter > faults.recovery_timer: ReturnMeter>RecoveryTimer AFTER_S>ATTRIBUTION_WINDOW_S
+  LASTING_S>DIP_GRACE_S
 faults.throughput_dip: LEAST_DEVIATIONS>MIN_STANDARD_DEVIATIONS
-faults.users_nodes > faults.external_nodes: UsersNodes>ExternalNodes
+faults.users_nodes > faults.external_nodes: UsersNodes>ExternalNodes PREPARED_S>LOOKUP_VALID_S
 headless: TOPIC_WORDS>TOPIC_PREFIXES UNITS>PROGRESS_UNITS WARMING>WARMUP_LABEL
 history.finding: Status>FindingStatus
 history.jepsen: lines_of>jepsen_lines MOST_LINES>MAX_LINES MOST_BYTES>MAX_BYTES MOST_LINE_BYTES>MAX_LINE_BYTES
   FUNCTIONS>JEPSEN_FUNCTIONS
 history.linearizability: MOST_STEPS>MAX_STEPS
 history.log: MOST_SAVED>MAX_SAVED_OPERATIONS
+history.register: history_of>register_history
 load.calls > load.operations.mix: Asked>PreparedRequest call_makers>request_factories mixed>weighted_mix
   NextCall>RequestFactory
 load.cas_calls > load.operations.cas_requests: CasCalls>CasRequests
@@ -264,6 +268,7 @@ load.workers.locust_master > load.workers.master_side.locust_master: MessageTake
   listen>start_master_runner in_order_of_users>in_dispatch_order
 load.workers.locust_worker: MASTER_SILENT_S>MASTER_TIMEOUT_S
 load.workers.master > load.workers.master_side.master: waited>wait_until START_S>START_TIMEOUT_S WATCH_S>CHECK_EVERY_S
+  LATE_S>WORKER_LATE_AFTER_S
 load.workers.master_run > load.workers.master_side.master_run: PREPARE_S>PREPARE_TIMEOUT_S
   REPORT_S>FINAL_REPORT_TIMEOUT_S STOP_S>STOP_USERS_TIMEOUT_S
 load.workers.merge > load.workers.master_side.merge: WAIT_S>LATE_WORKER_WAIT_S
@@ -399,11 +404,12 @@ session.event_text: deferred_words>deferred_run_text refused_words>sweep_refusal
 session.monitors.cluster_monitor: DRAIN_S>DRAIN_INTERVAL_S CALM_DRAIN_S>QUIET_RUN_DRAIN_INTERVAL_S
   GAUGE_S>UNCHANGED_VIEW_INTERVAL_S ALERT_WITHIN_S>FAST_POLLING_WAIT_S LAG_S>LAG_TIMER_S
   CALM_LAG_S>QUIET_RUN_LAG_TIMER_S
-session.monitors.cpu_monitor: GeneratorWatch>GeneratorMonitor LEAST_WAIT_S>MIN_READING_INTERVAL_S
+session.monitors.cpu_monitor: GeneratorWatch>GeneratorMonitor LEAD_S>READ_AHEAD_S LEAST_WAIT_S>MIN_READING_INTERVAL_S
   CHILDREN_EVERY_S>CHILD_SEARCH_INTERVAL_S LEAST_SEARCH_S>MIN_NODE_SEARCH_INTERVAL_S
   MOST_SEARCH_S>MAX_NODE_SEARCH_INTERVAL_S PREPARE_S>SEARCH_TIMEOUT_S SCREEN_LAG_EVERY_S>MAX_TUI_SILENCE_S
 session.monitors.election_strain: GIVEN_UP_S>METRICS_TIMEOUT_S
-session.monitors.read_check: pace_of>register_pace EMIT_S>EMIT_INTERVAL_S
+session.monitors.health_monitor: EVERY_S>INTERVAL_S
+session.monitors.read_check: pace_of>register_pace EMIT_S>EMIT_INTERVAL_S QUIET_S>STALE_PERIOD_GAP_S
 session.patience > session.shutdown_deadline: Patience>ShutdownDeadline STALLED_S>STALL_TIMEOUT_S
   HURRIED_S>HURRIED_STALL_TIMEOUT_S LOOK_S>CHECK_INTERVAL_S
 session.running.activities: BY_PERSON>BY_USER
@@ -419,7 +425,7 @@ session.running.runs: Step>SeriesStep settings_here>effective_settings announce>
   CALM_WITHIN_S>NORMAL_POLLING_TIMEOUT_S AFTERMATH_S>WRITE_STREAM_WAIT_S
 session.running.series: EntriesInTheWayError>TooManyKeysError SeriesKeeper>SeriesSaver SWEEP_S>DEFAULT_SWEEP_RUN_S
   OFF_BY_LEAST>KEY_COUNT_TOLERANCE OFF_BY_SHARE>KEY_COUNT_TOLERANCE_SHARE TOO_MANY>MAX_KEY_COUNT_RATIO
-session.saving.amending: amend>add_late_phantoms
+session.saving.amending: HoldsResults>SessionResults amend>add_late_phantoms
 session.saving.late_writes: LEAVING_S>READ_TIMEOUT_ON_QUIT_S
 session.saving.run_keeping > session.saving.run_saver: Keeps>SavingSession RunKeeping>RunSaver
 session.saving.run_manifest: planned>manifest_fields_of_plan
@@ -464,7 +470,7 @@ settings.values.words > settings.values.strings
 settings.volume: largest>peak_volume MOST_BYTES>MAX_UNCONFIRMED_BYTES
 settings.worker_token: of_this_program>generated_token LEAST_BYTES>MIN_BYTES
 tui.actions.leaving > tui.actions.quitting: LeavingActions>QuitActions
-tui.actions.view: picture_with_blanks>preserve_svg_spaces
+tui.actions.view: picture_with_blanks>preserve_svg_spaces SCROLL>SCROLL_SHARE
 tui.app: dispatched>actions_by_command STEADY_S>STEADY_REDRAW_S Dispatched>ActionsByCommand
 tui.base_app: LEAST_GAP_S>MIN_REDRAW_GAP_S TOGETHER_S>GRAPH_WAIT_S
 tui.charts.axis: run_axis>whole_run_axis span_words>format_span clock_words>format_clock
@@ -474,7 +480,8 @@ tui.charts.lanes: Number>StyleNumber
 tui.charts.latency_classes > tui.state.latency_buckets: LatencyClasses>LatencyBuckets together>sum_buckets
 tui.charts.marks: keep_apart>resolve_label_overlaps
 tui.charts.palette: MENDED_GLYPH>FAULT_UNDONE_GLYPH
-tui.charts.renderer_client: Answer>OnDrawn RESTART_S>MIN_RESTART_GAP_S PATIENCE_S>RESPONSE_TIMEOUT_S
+tui.charts.renderer_client: MODULE>RENDERER_MODULE Answer>OnDrawn RESTART_S>MIN_RESTART_GAP_S
+  PATIENCE_S>RESPONSE_TIMEOUT_S
 tui.charts.sizing: LEFT>Y_AXIS_WIDTH LABELS_FROM>RIGHT_LABELS_MIN_WIDTH
 tui.charts.spark > tui.widgets.cards
 tui.charts.spec: Mark>MarkSpec
@@ -485,6 +492,8 @@ tui.election_card: Step>CardStep steps_of>observed_steps awaited>awaited_step st
   gap_words>downtime_and_stall_text MOST_BAR>MAX_BAR_WIDTH
 tui.escape_codes > tui.terminal.escape_codes
 tui.frame > tui.state.frame: ReplayMark>ReplayPosition
+tui.history.health: RECENT>MAX_RECENT OLDER>MAX_OLDER
+tui.history.history: HEALTH_S>POLL_HISTORY_S
 tui.history.reads: ReadsSeen>ReadCounts MOST_STALE>MAX_STALE_READS
 tui.history.samples: LONG_S>results.seconds_bucket.STALLED_SAMPLE_S
 tui.interactive: HASTY_JOIN_S>SHORT_JOIN_S
@@ -492,7 +501,7 @@ tui.kept_runs > tui.run_history
 tui.kept_runs.asks > tui.run_history.prompts: removal>delete_confirmation MOST>MAX_LABEL_LENGTH
 tui.kept_runs.comparison > tui.run_history.comparison: MOST_BARS>MAX_ELECTIONS_PER_SIDE
 tui.kept_runs.course > tui.run_history.graph_data: Course>GraphData course>load_graph_data
-tui.kept_runs.history_screen > tui.run_history.history_screen: Host>HistoryCallbacks
+tui.kept_runs.history_screen > tui.run_history.history_screen: Host>HistoryCallbacks Done>T
 tui.kept_runs.listing > tui.run_history.listing: Mood>RunMarker verdict_mood>verdict_marker Column>RunColumn
   Order>SortOrder found>filter_rows about>details_line
 tui.kept_runs.opened > tui.run_history.run_dialogs: Doing>SavedRunActions state_of>initial_state_of
@@ -500,15 +509,17 @@ tui.kept_runs.opened > tui.run_history.run_dialogs: Doing>SavedRunActions state_
 tui.kept_runs.reading > tui.run_history.reading: Listing>SavedRunList listing>list_runs opened>load_run
   compared>load_comparison report>save_report
 tui.kept_runs.replaying > tui.run_history.replaying: FILE>results.store.run_folder.EVENTS
-tui.kept_runs.run_table > tui.run_history.run_table: mood_style>marker_style
+tui.kept_runs.run_table > tui.run_history.run_table: mood_style>marker_style CHUNK>CHUNK_ROWS
 tui.keys.availability: Circumstances>KeyContext why_not>why_unavailable why_no_reading>why_history_unavailable
   LEAST_NODES>MIN_DRILL_VOTERS NOT_ALLOWED>FAULTS_NOT_ALLOWED CHANGING>WRITING_ACTIONS
+tui.keys.keymap: SHARED>KEY_SHARING_ACTIONS
 tui.keys.table: RUN>RUN_PREFIX
 tui.layout: LEAST_WIDTH>MIN_WIDTH LEAST_HEIGHT>MIN_HEIGHT ELECTIONS>ELECTION_ROWS LEAST_LOG>MIN_LOG_ROWS
   LEAST_GRAPH>MIN_GRAPH_ROWS GOOD_GRAPH>GOOD_GRAPH_ROWS METRICS_GRAPHS>METRICS_MIN_GRAPH_ROWS
 tui.log > tui.state.event_log: deferred_words>deferred_text fault_words>fault_text MOST_LINES>MAX_LINES
 tui.numbers: asked>format_target_rate
-tui.replay.app: ANNOUNCED_UP_TO>MAX_TOAST_SPEED
+tui.on_thread: Done>T
+tui.replay.app: FEED_S>FEED_INTERVAL_S LEAD_S>JUMP_LEAD_S SLACK_S>JUMP_SLACK_S ANNOUNCED_UP_TO>MAX_TOAST_SPEED
 tui.replay.export: moments>frame_times MOST_FRAMES>MAX_FRAMES MOST_BYTES>MAX_BYTES GRAPHS_S>GRAPH_TIMEOUT_S
 tui.replay.keyframes: Picture>Keyframe Mark>Bookmark EVENTS_APART>MIN_EVENTS_APART MOST>MAX_KEYFRAMES
 tui.replay.run: the_run>requested_run
@@ -527,14 +538,14 @@ tui.screens.sheet > tui.screens.result_dialog: Sheet>ResultDialog said>text_bloc
 tui.state: UiState>tui.state.ui_state.UiState initial>tui.state.ui_state.initial_state
   BUSY>tui.state.ui_state.BUSY_PHASES DOWN_BY_US>tui.state.ui_state.DISRUPTIVE_FAULTS
 tui.status > tui.widgets.header_parts: writes>writes_badge led>leader_badge stranger_words>unlisted_leader_text
-  watch>polling_interval replay>replay_badge
+  watch>polling_interval replay>replay_badge SCREEN_LAG_LIMIT_S>TUI_LAG_LIMIT_S
 tui.terminal: drop_misleading>tui.terminal.capabilities.drop_misleading_variables
   copied_by_tmux>tui.terminal.capabilities.copy_via_tmux has_no_clipboard>tui.terminal.capabilities.has_no_clipboard
 tui.textual_hacks: OwnCells>DirectCellsWidget PatientParser>PasteTimeoutParser EnduringDriver>HangupSafeDriver
   TOO_LATE>SHUTDOWN_ERRORS
 tui.updates > tui.state.updates: asked>queue_scenarios MOST_ELECTIONS>MAX_ELECTIONS
 tui.widgets.card_metrics: LATELY_S>DURATIONS_WINDOW_S NEWS_S>COUNTS_WINDOW_S
-tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH
+tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH KEEP_UNDONE_S>SHOW_UNDONE_S
 tui.widgets.change > tui.widgets.throughput_change: change_words>format_change MOST>MAX_PERCENT
 tui.widgets.graph > tui.widgets.graphs.graph: Graph>GraphWidget
 tui.widgets.graph_base > tui.widgets.graphs.base
@@ -549,6 +560,7 @@ workloads.data.lease: STOPPED_WITHIN_S>RELEASE_TIMEOUT_AFTER_STOP_S
 workloads.data.removal: PASSES>MAX_PASSES
 workloads.data.seeding: SMALL_AT_ONCE>SMALL_REQUEST_CONCURRENCY
 workloads.data.space: ASK_WITHIN_S>QUERY_TIMEOUT_S
+workloads.keyspace: weighted>weighted_chooser
 workloads.probe: SPARING_GAP_S>HANGING_WRITE_GAP_S
 workloads.registers: value_in>parse_register_value VALUE_BYTES>MAX_VALUE_BYTES
 workloads.streams.calls: rest>sleep_unless perform>send_call

@@ -71,7 +71,7 @@ def writable_folder_or_fallback(folder: Path) -> Path:
     try:
         return _ensure_writable(folder)
     except OSError as error:
-        for other in (_state_folder, _temporary_folder):
+        for other in (_writable_state_dir, _temporary_folder):
             with contextlib.suppress(OSError):
                 return other()
         raise UsageError(
@@ -87,7 +87,7 @@ def _ensure_writable(folder: Path) -> Path:
     return folder
 
 
-def _state_folder() -> Path:
+def _writable_state_dir() -> Path:
     return _ensure_writable(state_dir())
 
 

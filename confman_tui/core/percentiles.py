@@ -28,7 +28,7 @@ def percentile(values: Sequence[float], percent: float) -> float:
     return sorted(values)[nearest_rank(percent, len(values)) - 1]
 
 
-def is_greatest(percent: float, count: int) -> bool:
+def percentile_is_max(percent: float, count: int) -> bool:
     return count > 0 and nearest_rank(percent, count) == count
 
 

@@ -89,7 +89,7 @@ class _ConsoleEncoder(codecs.IncrementalEncoder):
 def _replace_with_ascii(error: UnicodeError) -> tuple[str, int]:
     if not isinstance(error, UnicodeEncodeError):
         raise error
-    return glyphs.in_ascii(error.object[error.start : error.end]), error.end
+    return glyphs.to_ascii(error.object[error.start : error.end]), error.end
 
 
 def check_terminal_supports_tui(environ: Mapping[str, str]) -> None:

@@ -25,13 +25,17 @@ from confman_tui.faults.shutdown import shutdown_of
 from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
 from confman_tui.settings.fault_means import REQUIRED_UNDO, CommandTarget, FaultMeans, has_peer_placeholder
 
-PREPARED_S = 3.0
+LOOKUP_VALID_S = 3.0
 """How long the result of a process lookup stays valid."""
-_NOTED_WITHIN_S = 10.0
+_GUARD_TIMEOUT_S = 10.0
 _LONGEST_LINE = 2000
 BY_SIGNALS = FaultMeans(signals=True)
 """The default: signals only, without any command."""
-_ENDS = {FaultKind.RESUME: FaultKind.PAUSE, FaultKind.KILL: FaultKind.PAUSE, FaultKind.HEAL: FaultKind.ISOLATE}
+_FAULT_ENDED_BY = {
+    FaultKind.RESUME: FaultKind.PAUSE,
+    FaultKind.KILL: FaultKind.PAUSE,
+    FaultKind.HEAL: FaultKind.ISOLATE,
+}
 """The lasting fault that each command ends. The guard notes a partition as an isolation: one heal ends both."""
 
 
@@ -120,7 +124,7 @@ class ExternalNodes(RefusesLinkFaults):
             found = self._target(node)
             undo = Undo(pid=found.pid, created=found.created)
             try:
-                self.guard.submit(Task(node, lasting=FaultKind.PAUSE, undo=undo)).result(_NOTED_WITHIN_S)
+                self.guard.submit(Task(node, lasting=FaultKind.PAUSE, undo=undo)).result(_GUARD_TIMEOUT_S)
             except TimeoutError:
                 raise FaultRefusedError(
                     "nothing was paused: the guard that would resume it after a crash does not answer"
@@ -177,7 +181,7 @@ class ExternalNodes(RefusesLinkFaults):
         if paused is not None:
             return paused
         since, found = self._prepared.pop(node, (-inf, None))
-        if found is None or monotonic() - since > PREPARED_S:
+        if found is None or monotonic() - since > LOOKUP_VALID_S:
             found = find_listener(node)
         shown = self._shown.pop(node, None)
         if shown is not None and (shown.pid, shown.created) != (found.pid, found.created):
@@ -218,13 +222,15 @@ class ExternalNodes(RefusesLinkFaults):
                 self._log_folder.mkdir(parents=True, exist_ok=True)
                 log = str(self._log_folder / f"node-{port_of(node)}.log")
         undoing = REQUIRED_UNDO.get(kind)
-        lasting, undo = (None, Undo()) if undoing is None else (_ENDS[undoing], Undo(self._argv(undoing, node)))
+        lasting, undo = (
+            (None, Undo()) if undoing is None else (_FAULT_ENDED_BY[undoing], Undo(self._argv(undoing, node)))
+        )
 
-        def ended(answer: Future[str]) -> None:
-            command.problem = answer.result()
+        def ended(future: Future[str]) -> None:
+            command.problem = future.result()
             command.returned = self._clock()
 
-        self.guard.submit(Task(node, self._argv(kind, node), log, lasting, undo, _ENDS.get(kind))).add_done_callback(
-            ended
-        )
+        self.guard.submit(
+            Task(node, self._argv(kind, node), log, lasting, undo, _FAULT_ENDED_BY.get(kind))
+        ).add_done_callback(ended)
         return command

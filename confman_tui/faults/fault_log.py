@@ -26,7 +26,7 @@ BY_OTHERS = "someone else"
 _REJOIN_DISTURBS_S = 5.0
 """For this long, a node that came back may start an election with its higher term."""
 _DOWN_AFTER_S = 2.0
-_DEAF = (FaultKind.ISOLATE, FaultKind.DEAFEN)
+_CUTS_INCOMING = (FaultKind.ISOLATE, FaultKind.DEAFEN)
 
 
 class FaultLog:
@@ -85,12 +85,12 @@ class FaultLog:
         self.view = view
         if not self._watched:
             return
-        held = {
+        removed = {
             cycle.node for cycle in self.unrecovered() if cycle.ended_at is None and cycle.fault.kind in REMOVES_NODE
         }
         for cycle in self._watched:
-            leaderless = bool(held) and view.leader is None and cycle.node in view.responding
-            cycle.blocked = cycle.ended_at is not None and (not held.isdisjoint(cycle.fault.nodes) or leaderless)
+            leaderless = bool(removed) and view.leader is None and cycle.node in view.responding
+            cycle.blocked = cycle.ended_at is not None and (not removed.isdisjoint(cycle.fault.nodes) or leaderless)
             if cycle.ended_at is None or cycle.node not in view.responding:
                 cycle.missed_index = self._leader_commit_index
             lagging = self._applied_index.get(cycle.node, cycle.missed_index) < cycle.missed_index
@@ -139,7 +139,7 @@ class FaultLog:
 
     @property
     def isolated(self) -> frozenset[str]:
-        return frozenset(cycle.node for cycle in self.awaiting_undo() if cycle.fault.kind in _DEAF)
+        return frozenset(cycle.node for cycle in self.awaiting_undo() if cycle.fault.kind in _CUTS_INCOMING)
 
     def blame(self, old_leader: str, lost: float) -> Fault | None:
         active = [cycle for cycle in self.cycles if _in_effect(cycle, lost)]

@@ -130,15 +130,15 @@ class Guard:
             assert self._process is not None
             self._last_task_number += 1
             task = msgspec.structs.replace(task, number=self._last_task_number)
-            answer: Future[str] = Future()
-            self._tasks[task.number] = task, answer
+            future: Future[str] = Future()
+            self._tasks[task.number] = task, future
             if task.lasting is not None:
                 self._lasting_faults[task.node, task.lasting] = task
             try:
                 self._process.send(task)
             except OSError as error:
                 raise FaultRefusedError("nothing was done: the guard that would undo it has ended") from error
-            return answer
+            return future
 
     def close(self) -> tuple[UndoFailed, ...]:
         """End the guard, wait until it has undone the remaining faults, and return the failures."""
@@ -161,9 +161,9 @@ class Guard:
                 if isinstance(message, UndoFailed):
                     self._failed_undos.append(message)
                     continue
-                task, answer = self._tasks.pop(message.number)
+                task, future = self._tasks.pop(message.number)
                 if task.ends is not None and not message.problem:
                     self._lasting_faults.pop((task.node, task.ends), None)
-                answer.set_result(message.problem)
+                future.set_result(message.problem)
         while self._tasks:
             self._tasks.popitem()[1][1].set_result("was lost with the guard that ran it")

@@ -53,7 +53,7 @@ class GuardProcess:
         for message in incoming(STDIN, Begin | Task):
             if isinstance(message, Task):
                 node = self._nodes[message.node]
-                node.executor.submit(self._do, node, message)
+                node.executor.submit(self._run_task, node, message)
                 continue
             os.environb.clear()
             for key, text in message.environment.items():
@@ -71,7 +71,7 @@ class GuardProcess:
             return True
         return False
 
-    def _do(self, node: _Node, task: Task) -> None:
+    def _run_task(self, node: _Node, task: Task) -> None:
         if task.lasting is not None:
             if self._ending.is_set():
                 return

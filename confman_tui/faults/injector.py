@@ -89,14 +89,14 @@ class FaultInjector:
                 warnings.append(f"This can't be undone from here: {why}.")
             if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.means.demo:
                 warnings.append(_HANGING_CLIENTS)
-            asks = hurts and (bool(risk) or not self.means.demo)
+            confirm = hurts and (bool(risk) or not self.means.demo)
             lines = (
                 (self.command(kind, node, target, peer), self.command(UNDONE_BY[kind], node, peer=peer))
                 if hurts
                 else ()
             )
             by_command = kind in self.means.commands
-            return FaultPlan(node, kind, target, asks, " ".join(warnings), by_command, bool(risk), lines)
+            return FaultPlan(node, kind, target, confirm, " ".join(warnings), by_command, bool(risk), lines)
 
     def quorum_risk(self, kind: FaultKind, node: str, peer: str = "") -> str:
         """Return why the fault may leave no quorum; empty if safe. A partition is safe if one end can be spared."""
@@ -270,12 +270,12 @@ class FaultInjector:
         return f"was not {hurt} from here, so there is nothing to undo"
 
     def _why_no_fault(self, kind: FaultKind, node: str) -> str:
-        for standing in (cycle.fault.kind for cycle in self.log.awaiting_undo(node)):
-            if standing in ENDS_PROCESS:
-                return f"was {PAST_TENSE[standing]} already: bring it back first"
-            if standing is kind:
+        for active in (cycle.fault.kind for cycle in self.log.awaiting_undo(node)):
+            if active in ENDS_PROCESS:
+                return f"was {PAST_TENSE[active]} already: bring it back first"
+            if active is kind:
                 return f"is {PAST_TENSE[kind]} already" + ": name it as the second node" * (kind is FaultKind.PARTITION)
-            if standing is FaultKind.PAUSE and kind is FaultKind.STOP:
+            if active is FaultKind.PAUSE and kind is FaultKind.STOP:
                 return "is paused and can't shut down: resume it first"
         away = {fault.node for fault in self.active_faults() if fault.kind in REMOVES_NODE}
         if node in away:

@@ -28,8 +28,8 @@ def unavailable(log: FaultLog) -> dict[str, str]:
         found.setdefault(cycle.node, f"possibly still being {PAST_TENSE[cycle.fault.kind]}")
     for cycle in log.unrecovered():
         if cycle.fault.kind in REMOVES_NODE:
-            held = cycle.ended_at is None
-            found[cycle.node] = PAST_TENSE[cycle.fault.kind] if held else f"still {cycle.behind or 'recovering'}"
+            active = cycle.ended_at is None
+            found[cycle.node] = PAST_TENSE[cycle.fault.kind] if active else f"still {cycle.behind or 'recovering'}"
     return found
 
 

@@ -26,7 +26,7 @@ ATTRIBUTION_WINDOW_S = 2.0
 """A throughput dip or an election that begins this soon after the last step is attributed to the recovery."""
 DIP_LIMIT_S = 30.0
 """The longest dip that is measured; after that, the lower rate counts as normal."""
-LASTING_S = 0.5
+DIP_GRACE_S = 0.5
 """A dip that ends this shortly before the latest data may continue."""
 _MAX_WRITES_PER_KEY = 64
 
@@ -136,8 +136,8 @@ class RecoveryTimer:
         for opened in self._open:
             if operation.kind is Kind.REGISTER_WRITE:
                 if operation.outcome is WriteOutcome.ACKNOWLEDGED:
-                    kept = opened.newest.setdefault(operation.key, deque(maxlen=_MAX_WRITES_PER_KEY))
-                    kept.append((operation.end, operation.value))
+                    writes = opened.newest.setdefault(operation.key, deque(maxlen=_MAX_WRITES_PER_KEY))
+                    writes.append((operation.end, operation.value))
                 continue
             if operation.node == opened.recovery.node and not opened.steps_reported:
                 self._on_read(opened, operation)
@@ -198,8 +198,8 @@ class RecoveryTimer:
             until = opened.attribute_until
         comparable, dip = self._dip(opened, until)
         if dip is not None:
-            if opened.next_fault_at is None and until - dip.end < LASTING_S and settled - found.at < DIP_LIMIT_S:
-                opened.attribute_until += LASTING_S
+            if opened.next_fault_at is None and until - dip.end < DIP_GRACE_S and settled - found.at < DIP_LIMIT_S:
+                opened.attribute_until += DIP_GRACE_S
                 return None
             found = replace(found, dip_s=dip.end - dip.start, dip_share=dip.share, writes_missed=dip.missed)
         elif comparable:

@@ -42,9 +42,9 @@ def faults_finding(
     problems += [
         (FindingStatus.FAILED, NOT_BACK, left_down_text(one, remedy)) for one in left if failed_to_recover(one)
     ]
-    returned = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
+    came_back = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
     problems += [
-        (FindingStatus.FAILED, NOT_BACK, _relapse_text(returned[node], remedy)) for node in down if node in returned
+        (FindingStatus.FAILED, NOT_BACK, _relapse_text(came_back[node], remedy)) for node in down if node in came_back
     ]
     missed = [*(no_effect_text(cycle) for cycle in cycles if cycle.effect_at is None), *skipped]
     late = [cycle for cycle in cycles if cycle.fault.at < ended < cycle.observed.at]

@@ -35,11 +35,11 @@ class OperationLog:
         self.prefixes: dict[str, int] = {}
         self.keys: dict[str, int] = {}
         """The numbers that stand for these strings in the records."""
-        self._open: dict[tuple[bool, str], bytearray] = {}
+        self._open_chunks: dict[tuple[bool, str], bytearray] = {}
         self._spill = SpillFile()
 
     def extend(self, operations: Iterable[Operation]) -> None:
-        nodes, pack, pack_key, open_chunks = self.nodes, RECORD.pack, self._pack_key, self._open
+        nodes, pack, pack_key, open_chunks = self.nodes, RECORD.pack, self._pack_key, self._open_chunks
         for one in operations:
             part = (one.kind in READ_BACK, one.namespace)
             chunk = open_chunks.get(part)
@@ -56,7 +56,7 @@ class OperationLog:
         if chunks:
             with suppress(OSError):  # on a full disk it stays in memory
                 chunks[-1] = self._spill.put(bytes(chunks[-1]))
-        chunk = self._open[part] = bytearray()
+        chunk = self._open_chunks[part] = bytearray()
         chunks.append(chunk)
         return chunk
 

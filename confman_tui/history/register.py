@@ -39,7 +39,7 @@ def reader_name(read: Operation) -> str:
     return "writer" if read.client == WRITER else read.node
 
 
-def history_of(operations: Sequence[Operation]) -> list[Interval[Operation]]:
+def register_history(operations: Sequence[Operation]) -> list[Interval[Operation]]:
     """Return one register's history for the search, without failed operations, which had no effect.
 
     Indeterminate writes have no end, which makes a search long. So a write whose value nobody can have seen is left

@@ -51,7 +51,7 @@ class UserRequestSender:
         self._credentials = shared.credentials
         self._grpc = shared.plan.access.protocol == GRPC
         self._timeout_s = options.timeout_s
-        self._200_means_done = not shared.credentials.system.facts.is_plugin
+        self._200_is_success = not shared.credentials.system.facts.is_plugin
         self._check_body = check_body
         self._client = client or shared.make_client(options)
         self.close = self._client.close
@@ -86,7 +86,7 @@ class UserRequestSender:
             status, body = response.status_code, response.content
             if response.fields.get(b"content-encoding") not in (None, b"", b"identity"):
                 return RequestFailure(Cause.WRONG_ANSWER, "compressed, which was not asked for")
-            if status == 200 and self._200_means_done:
+            if status == 200 and self._200_is_success:
                 return None if (self._check_body or prepared.is_in)(body) else RequestFailure(Cause.WRONG_ANSWER)
             call = call or RequestPolicy(self.node, credentials, shared.redirect_target)
             location = response.header(b"location")
@@ -106,7 +106,7 @@ class UserRequestSender:
                     return failures.failure_from_redirect(status, location)
                 case NextAction.FINISH:
                     outcome = credentials.system.outcome(status, body)
-                    if outcome.meaning is Meaning.DONE and not self._200_means_done:
+                    if outcome.meaning is Meaning.DONE and not self._200_is_success:
                         return (
                             None if (self._check_body or prepared.is_in)(body) else RequestFailure(Cause.WRONG_ANSWER)
                         )
@@ -135,9 +135,9 @@ class _PingRequest(NamedTuple):
 
 def ping(shared: RunContext, options: ClientOptions, node: str) -> bool:
     """Return whether a node responds at all, on a new connection."""
-    exchange = UserRequestSender(shared, options)
+    sender = UserRequestSender(shared, options)
     try:
-        failure = exchange.send(node, _PingRequest(shared.credentials.system.status_request))
+        failure = sender.send(node, _PingRequest(shared.credentials.system.status_request))
     finally:
-        exchange.close()
+        sender.close()
     return failure is None or failure.cause not in NO_RESPONSE_CAUSES

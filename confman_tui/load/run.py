@@ -65,7 +65,7 @@ class Run:
         """The observer's optional ``settle``, which processes its pending writes; called several times a second."""
         self._end = Event()
         self._stopped_early = False
-        self._cut_off_s = inf
+        self._drain_limit_s = inf
         """How long requests in flight are waited for after a stop, where their own limits are longer."""
         self._fatal_error: BaseException | None = None
         self._recorder: Recorder | None = None
@@ -88,7 +88,7 @@ class Run:
     def stop(self, within_s: float | None = None) -> None:
         """Begin no more requests, and wait at most ``within_s`` seconds for those in flight."""
         self._stopped_early = True
-        self._cut_off_s = min(self._cut_off_s, inf if within_s is None else within_s)
+        self._drain_limit_s = min(self._drain_limit_s, inf if within_s is None else within_s)
         self._context.stopping = True
         self._end.set()
 
@@ -177,7 +177,7 @@ class Run:
         begun, longest = now(), longest_request_s(self._plan)
         while self._context.in_flight:
             limit = min(longest, LONGEST_REQUEST_S) if self._stopped_early else longest
-            if now() >= begun + min(limit + STOP_GRACE_S, self._cut_off_s):
+            if now() >= begun + min(limit + STOP_GRACE_S, self._drain_limit_s):
                 break
             gevent.sleep(0.002)
         return not self._context.in_flight

@@ -71,8 +71,8 @@ class Schedule:
         self._segments: deque[_RateSegment] = deque()
         self._index = 0
         """How many requests of the first segment were taken."""
-        self._taken = 0
-        self._begun = 0
+        self._claimed_count = 0
+        self._started_count = 0
         self._max_late_s = 0.0
         self._waiting: deque[Any] = deque()
         self._timer: HubTimer | None = None
@@ -95,7 +95,7 @@ class Schedule:
                 return self.take_due(at)
             return None
         self._index += 1
-        self._taken += 1
+        self._claimed_count += 1
         return due
 
     def _next_due_time(self) -> float | None:
@@ -133,7 +133,7 @@ class Schedule:
 
     def record_start(self, due: float, at: float) -> float:
         """Record that a claimed request is sent at ``at``, and return how many seconds late it is."""
-        self._begun += 1
+        self._started_count += 1
         late = at - due
         if late <= 0.0:
             return 0.0
@@ -190,7 +190,7 @@ class Schedule:
         """Return how many requests due by ``at`` have not begun, less the last `BACKLOG_GRACE_S` while running."""
         horizon = at if at >= self._until else at - BACKLOG_GRACE_S
         due = sum(segment.due_by(horizon) for segment in self._segments)
-        return max(0, int(due) - self._index) + self._taken - self._begun
+        return max(0, int(due) - self._index) + self._claimed_count - self._started_count
 
     def pop_max_lag_s(self, at: float) -> float:
         """Return the longest time that a request began late since the last call, or is overdue at ``at``."""

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import Any, Protocol
 
 _CLOCK_MONOTONIC = 1
-_READ = 1
+_READ_EVENT = 1
 
 
 class HubTimer(Protocol):
@@ -45,7 +45,7 @@ class TimerfdTimer:
         self._interval = _Itimerspec()
         self._pointer = ctypes.byref(self._interval)
         self._call = call
-        self._watcher = loop.io(self._fd, _READ)
+        self._watcher = loop.io(self._fd, _READ_EVENT)
         self._watcher.start(self._on_expired)
 
     def set(self, seconds: float) -> None:

@@ -81,7 +81,7 @@ class Observer:
         on_poll: Callable[[Poll], None],
         *,
         on_trouble: Callable[[str], None],
-        on_mode: Callable[[bool, float, str], None] = lambda alert, at, reason: None,
+        on_mode: Callable[[bool, float, str], None] = lambda fast, at, reason: None,
         clock: Clock = now,
         on_register: Callable[[Operation], None] = lambda operation: None,
         on_scrape: Callable[[NodeScrape], None] = lambda scrape: None,
@@ -213,13 +213,13 @@ class Observer:
     def fast_polling_seconds(self) -> float:
         return self._fast_total_s + (self._clock() - self._fast_since if self.polling_fast else 0.0)
 
-    def _on_mode_changed(self, alert: bool, at: float, reason: str) -> None:
-        if alert and not self.polling_fast:
+    def _on_mode_changed(self, fast: bool, at: float, reason: str) -> None:
+        if fast and not self.polling_fast:
             self._fast_since = at
-        elif self.polling_fast and not alert:
+        elif self.polling_fast and not fast:
             self._fast_total_s += max(0.0, at - self._fast_since)
-        self.polling_fast = alert
-        self._on_mode(alert, at, reason)
+        self.polling_fast = fast
+        self._on_mode(fast, at, reason)
 
     def scrape_all(self) -> None:
         self._send(ScrapeAll())
@@ -300,8 +300,8 @@ class Observer:
             case NodeScraped(scrape):
                 self.scrapes += 1
                 self._on_scrape(scrape)
-            case ModeChanged(alert, at, reason):
-                self._on_mode_changed(alert, at, reason)
+            case ModeChanged(fast, at, reason):
+                self._on_mode_changed(fast, at, reason)
             case ProbeWriteStarted(at):
                 self.probe_writes += 1
                 writes.started(at)

@@ -19,7 +19,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems.signs import Sign, Signs
 
-QUIET_INTERVAL_S: Final = 5.0
+HEALTHY_INTERVAL_S: Final = 5.0
 TROUBLE_INTERVAL_S: Final = 1.0
 """The time between checks while polling is fast, the check fails, or the leader is unreachable."""
 AFTER_CHANGE_INTERVAL_S: Final = 0.1
@@ -45,14 +45,14 @@ class MemberChecker:
 
     def __init__(
         self,
-        signs: Signs,
+        health: Signs,
         transport: LightTransport,
         clock: Clock,
         poll_timeout_s: float,
         client: ClusterClient | None = None,
     ) -> None:
         self._client = client
-        self._health_requests = signs
+        self._health_requests = health
         self._transport = transport
         self._clock = clock
         self._timeout_s = max(TIMEOUT_S, poll_timeout_s)
@@ -66,13 +66,13 @@ class MemberChecker:
         requests, checks.requests = checks.requests, 0
         return replace(poll, check=checks.reported, requests=poll.requests + requests)
 
-    def start_if_due(self, poll: Poll, view: ClusterView, *, alert: bool) -> None:
+    def start_if_due(self, poll: Poll, view: ClusterView, *, fast: bool) -> None:
         """Start a check of the polled node if due, unless the node has reported that it can't serve."""
         checks, silent = self._checks[poll.node], poll.kind is PollKind.TIMEOUT
         if checks.task is not None or not (silent or (poll.ready and not poll.learner)):
             return
         failing = checks.latest.serves is False
-        every_s = TROUBLE_INTERVAL_S if alert or failing or view.leader_is_unreachable else QUIET_INTERVAL_S
+        every_s = TROUBLE_INTERVAL_S if fast or failing or view.leader_is_unreachable else HEALTHY_INTERVAL_S
         if view.at - checks.began >= (AFTER_CHANGE_INTERVAL_S if view.changed_at > checks.began else every_s):
             checks.began = view.at
             checks.task = asyncio.create_task(self._check(poll.node, silent), name=f"check {poll.node}")
@@ -85,11 +85,11 @@ class MemberChecker:
         await self._transport.aclose()
 
     async def _check(self, node: str, silent: bool) -> None:
-        checks, signs = self._checks[node], self._health_requests
-        sign = (silent and signs.serves_without_status) or signs.serves
-        serve_check = asyncio.create_task(self._send_check(node, sign))
+        checks, health = self._checks[node], self._health_requests
+        check = (silent and health.serves_without_status) or health.serves
+        serve_check = asyncio.create_task(self._send_check(node, check))
         try:
-            if not silent or (signs.responds is not None and await self._send_check(node, signs.responds)):
+            if not silent or (health.responds is not None and await self._send_check(node, health.responds)):
                 checks.latest = replace(checks.latest, responded_at=checks.began)
             serves = await serve_check
             responded_at = checks.began if serves else checks.latest.responded_at
@@ -98,9 +98,9 @@ class MemberChecker:
             serve_check.cancel()
             checks.task = None
 
-    async def _send_check(self, node: str, sign: Sign) -> bool | None:
+    async def _send_check(self, node: str, check: Sign) -> bool | None:
         """Return whether the check passes; None after a broken connection or a timeout during a process pause."""
-        check_request, began = sign.request, self._clock()
+        check_request, began = check.request, self._clock()
         self._checks[node].requests += 1
         request = httpx.Request(
             check_request.method, node + check_request.path, content=check_request.body, headers=check_request.headers
@@ -108,11 +108,11 @@ class MemberChecker:
         with suppress(httpx.HTTPError, ClusterError):
             try:
                 async with asyncio.timeout(self._timeout_s):
-                    if sign.as_client and self._client is not None:
+                    if check.as_client and self._client is not None:
                         client_response = await self._client.invoke(node, check_request)
-                        return sign.holds(client_response.status, client_response.body)
+                        return check.holds(client_response.status, client_response.body)
                     response = await self._transport.handle_async_request(request)
-                    return sign.holds(response.status_code, await response.aread())
+                    return check.holds(response.status_code, await response.aread())
             except TimeoutError:
                 return False if self._clock() - began < self._timeout_s + DEADLINE_S else None
         return None

@@ -13,7 +13,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import ListedVoters, Poll
 from confman_tui.core.errors import ClusterError
 
-EVERY_S: Final = 1.0
+READ_INTERVAL_S: Final = 1.0
 
 
 class MemberLists:
@@ -36,8 +36,8 @@ class MemberLists:
             return poll
         self._leaders[node] = poll.leader
         listed = self._lists.get(node, ListedVoters())
-        due = node not in self._reading and poll.sent - (listed.at or -inf) >= EVERY_S
-        if due and (not listed.at or self._disagree(membership)):
+        due = node not in self._reading and poll.sent - (listed.at or -inf) >= READ_INTERVAL_S
+        if due and (not listed.at or self._members_disagree(membership)):
             self._reading[node] = asyncio.create_task(self._read(node, poll.sent), name=f"member list of {node}")
             return replace(poll, listed=listed, requests=poll.requests + 1)
         return replace(poll, listed=listed)
@@ -48,7 +48,7 @@ class MemberLists:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
 
-    def _disagree(self, membership: Membership) -> bool:
+    def _members_disagree(self, membership: Membership) -> bool:
         voters = {member.raft_id for member in membership.voters}
         lists = [set(listed.raft_ids) for listed in self._lists.values() if listed.raft_ids]
         return len(set(self._leaders.values())) > 1 or any(listed != voters for listed in lists)

@@ -120,7 +120,7 @@ class ObserverService:
         self._members = MemberTracker(
             self._view_machine.membership, self._client, self._on_members, self._clock, discover=options.discover
         )
-        self._lists = MemberLists(self._client)
+        self._voter_lists = MemberLists(self._client)
         signs, transport = signs_of(system), transport_for(options.access.protocol, tls)
         self._checker = (
             MemberChecker(signs, transport, self._clock, self._pace.poll_timeout_s, self._client) if signs else None
@@ -163,7 +163,7 @@ class ObserverService:
             case PollFaster(reason):
                 self._poll_faster(reason)
             case StartRegisters(run_id):
-                await self._registers.start(run_id, self._view_machine.membership.serving, alert=self._mode.fast)
+                await self._registers.start(run_id, self._view_machine.membership.serving, fast=self._mode.fast)
             case StopRegisters():
                 await self._registers.stop()
                 self._outbox.put(RegistersStopped(), at_once=True)
@@ -182,7 +182,7 @@ class ObserverService:
     async def close(self) -> None:
         await self._members.stop()
         await self._poller.stop()
-        await self._lists.stop()
+        await self._voter_lists.stop()
         if self._checker is not None:
             await self._checker.stop()
         if self._scraper is not None:
@@ -196,9 +196,9 @@ class ObserverService:
         return (view.write_endpoint,) if view.write_endpoint else self._serving_endpoints()
 
     def _serving_endpoints(self) -> Sequence[str]:
-        membership, answering = self._view_machine.membership, self._view_machine.view(self._clock()).responding
+        membership, responding = self._view_machine.membership, self._view_machine.view(self._clock()).responding
         serving = membership.serving or membership.removed or membership.endpoints
-        return [url for url in serving if url in answering] or serving
+        return [url for url in serving if url in responding] or serving
 
     def _on_members(self, read: MembersRead) -> None:
         self._outbox.put(read, at_once=read.membership is not None)
@@ -238,16 +238,16 @@ class ObserverService:
         self._outbox.put(ModeChanged(self._mode.fast, self._clock(), self._mode.reason), at_once=True)
 
     def _update_intervals(self) -> None:
-        alert = self._mode.fast
-        probe_s = self._pace.probes_every(alert, self._run_in_progress)
+        fast = self._mode.fast
+        probe_s = self._pace.probes_every(fast, self._run_in_progress)
         if self._pace.probe_s is None:
             probe_s = probe_s or self._run_probe_s
         # acknowledgements of probe writes are checked soon after they come
-        is_quiet_run = self._run_in_progress and not alert and not probe_s
+        is_quiet_run = self._run_in_progress and not fast and not probe_s
         self._outbox.max_delay_s = QUIET_REPORT_WITHIN_S if is_quiet_run else REPORT_WITHIN_S
         _set_batch_scheduling(is_quiet_run)
         self._poller.together = is_quiet_run
-        self._poller.set_interval(self._pace.polls_every(alert))
+        self._poller.set_interval(self._pace.polls_every(fast))
         self._probe.set_interval(probe_s)
 
     def _on_poll(self, poll: Poll) -> None:
@@ -256,7 +256,7 @@ class ObserverService:
             return
         poll = self._members.filter_poll(self._balancers.filter_poll(poll, self._view_machine.membership))
         if self._checker is not None:
-            poll = self._lists.attach(self._checker.attach(poll), self._view_machine.membership)
+            poll = self._voter_lists.attach(self._checker.attach(poll), self._view_machine.membership)
         facts = self._view_machine.apply(poll)
         now = self._clock()
         view = self._view_machine.view(now)
@@ -269,7 +269,7 @@ class ObserverService:
                 self._probe.write_now(view.write_endpoint)
         self._read_members(poll, view)
         if self._checker is not None:
-            self._checker.start_if_due(poll, view, alert=self._mode.fast)
+            self._checker.start_if_due(poll, view, fast=self._mode.fast)
         if self._scraper is not None and poll.kind is PollKind.ANSWER:
             self._scraper.on_poll(poll.node, self._poller.poll_s, self._mode.fast)
         self._outbox.put(NodePolled(poll), at_once=bool(facts) or self._view_machine.changed)

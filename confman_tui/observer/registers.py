@@ -33,20 +33,20 @@ class RegisterWorkloads:
         """``writers_nodes`` returns at least one node to write to, the best first. With ``tls`` None, no certificate is
         accepted. ``others`` maps aliases to nodes, and may keep growing."""
         self._options = options
-        self._writers_nodes = writers_nodes
+        self._write_candidates = writers_nodes
         self._outbox = outbox
         self._clock = clock
         self._tls = tls
         self._node_aliases = others
         self._running: dict[str, tuple[RegisterWorkload, ClusterClient]] = {}
 
-    async def start(self, run_id: str, nodes: Sequence[str], *, alert: bool) -> None:
+    async def start(self, run_id: str, nodes: Sequence[str], *, fast: bool) -> None:
         await self._start_workload(_RUN_WORKLOAD, nodes, run_id, self._options.registers)
-        self.set_fast_polling(alert)
+        self.set_fast_polling(fast)
 
-    def set_fast_polling(self, alert: bool) -> None:
+    def set_fast_polling(self, fast: bool) -> None:
         if _RUN_WORKLOAD in self._running:
-            self._running[_RUN_WORKLOAD][0].set_fast(alert)
+            self._running[_RUN_WORKLOAD][0].set_fast(fast)
 
     async def track_recovery(self, node: str, run_id: str) -> None:
         """Read from a recovering node as often as it is polled."""
@@ -80,7 +80,7 @@ class RegisterWorkloads:
         )
         client.set_aliases(self._node_aliases)
         workload = RegisterWorkload(
-            client, nodes, self._writers_nodes, self._report, run_id=run_id, pace=pace, clock=self._clock
+            client, nodes, self._write_candidates, self._report, run_id=run_id, pace=pace, clock=self._clock
         )
         workload.start()
         self._running[name] = workload, client

@@ -61,8 +61,8 @@ class ProbeWriteReporter:
         self._load_write_times = load
         self._clock = clock
         self._on_trouble = on_trouble
-        self._started = 0.0
-        self._acknowledged = 0.0
+        self._last_start = 0.0
+        self._acked_start = 0.0
         self._last_succeeded = False
         self._recent_latencies_s: deque[float] = deque(maxlen=RECENT_WRITES)
         self._stall_timers: dict[float, asyncio.TimerHandle] = {}
@@ -72,20 +72,20 @@ class ProbeWriteReporter:
         return late_write_s(max(self._recent_latencies_s, default=None))
 
     def last_started(self) -> float | None:
-        return max(self._started, self._load_write_times.started) or None
+        return max(self._last_start, self._load_write_times.started) or None
 
     def last_effective_start(self) -> float | None:
         """Return `last_started`, but ignore the load's writes while none is acknowledged: users that keep trying a dead
         leader must not keep the probe from finding the new leader."""
         load_succeeds = self._clock() - self._load_write_times.acknowledged < MAX_ACKNOWLEDGEMENT_AGE_S
-        return max(self._started, self._load_write_times.started if load_succeeds else 0.0) or None
+        return max(self._last_start, self._load_write_times.started if load_succeeds else 0.0) or None
 
     def last_acknowledged_start(self) -> float:
         """Return the start of the latest acknowledged write of the probe or the load, or 0."""
-        return max(self._acknowledged, self._load_write_times.acknowledged_start)
+        return max(self._acked_start, self._load_write_times.acknowledged_start)
 
     def started(self, at: float) -> None:
-        self._started = at
+        self._last_start = at
         self._outbox.put(ProbeWriteStarted(at))
         self._stall_timers[at] = asyncio.get_running_loop().call_later(
             self.stall_threshold_s, self._on_trouble, "a probe write is stalled"
@@ -97,7 +97,7 @@ class ProbeWriteReporter:
             late.cancel()
         succeeded = write.outcome is WriteOutcome.ACKNOWLEDGED
         if succeeded:
-            self._acknowledged = max(self._acknowledged, write.start)
+            self._acked_start = max(self._acked_start, write.start)
             self._recent_latencies_s.append(write.end - write.start)
         elif write.outcome is not WriteOutcome.NOT_SENT:
             self._on_trouble("a probe write failed")

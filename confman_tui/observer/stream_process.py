@@ -48,7 +48,7 @@ class _StreamRunner:
         if options.leases:
             self._workloads.append(LeaseHolders(self._caller, options.namespace, options.leases, options.ttl_s))
         self._operations: list[Operation] = []
-        self._times, self._audit = WatchTimes(), LeaseAudit()
+        self._watch_times, self._lease_audit = WatchTimes(), LeaseAudit()
         self._event_ms: dict[str, float] = {}
         self._renewal_ms: dict[str, float] = {}
         self._last_sample_at = self._last_progress_at = self._clock()
@@ -81,9 +81,9 @@ class _StreamRunner:
         if operation.kind in (Kind.WATCH_EVENT, Kind.LEASE_GRANT):
             self._last_progress_at = operation.end
         if operation.kind in WATCH_KINDS:
-            latency, worst = self._times.add(operation), self._event_ms
+            latency, worst = self._watch_times.add(operation), self._event_ms
         else:
-            self._audit.add(operation)
+            self._lease_audit.add(operation)
             renewed = operation.kind is Kind.LEASE_RENEW and operation.revision
             latency, worst = operation.end - operation.start if renewed else None, self._renewal_ms
         if latency is not None:
@@ -105,14 +105,14 @@ class _StreamRunner:
         send(self._sink, StreamReport(operations, self._sample(last) if due else None, self._ready))
 
     def _sample(self, last: bool) -> StreamSample:
-        now, options, lost = self._clock(), self._options, self._audit.lost
+        now, options, lost = self._clock(), self._options, self._lease_audit.lost
         sample = StreamSample(
             self._last_sample_at,
             now,
             self._event_ms,
-            round(self._times.longest_silence_s(0.0 if last else now), 3) if options.watchers else None,
+            round(self._watch_times.longest_silence_s(0.0 if last else now), 3) if options.watchers else None,
             self._renewal_ms,
-            self._audit.alive(now) if options.leases else None,
+            self._lease_audit.alive(now) if options.leases else None,
             expired=sum(len(leases) for ending, leases in lost.items() if ending is not LeaseLoss.REVOKED),
             revoked=len(lost[LeaseLoss.REVOKED]),
         )

@@ -26,7 +26,7 @@ AnyResult = ScenarioResult | DrillEnded | RunSeries
 
 def findings_of(*ended: AnyResult) -> tuple[Finding, ...]:
     """Return one finding per check over all the results, never better than that of any single result."""
-    runs = [run for one in ended for run in _runs(one)]
+    runs = [run for one in ended for run in _flatten_runs(one)]
     stored = {one.check: one for one in worst_of_each(one for run in runs for one in run.findings)}
     derived = worst_of_each(one for some in (*([run] for run in runs), runs) for one in _derive_findings(some))
     return (*(replace(one, evidence=stored.pop(one.check, one).evidence) for one in derived), *stored.values())
@@ -34,11 +34,11 @@ def findings_of(*ended: AnyResult) -> tuple[Finding, ...]:
 
 def unexplained_reads(*ended: AnyResult) -> ReadsVerdict | None:
     """Return the reads of the first of these runs that was not linearizable."""
-    verdicts = (run.reads_verdict for one in ended for run in _runs(one))
+    verdicts = (run.reads_verdict for one in ended for run in _flatten_runs(one))
     return next((verdict for verdict in verdicts if verdict is not None and verdict.unexplained), None)
 
 
-def _runs(ended: AnyResult) -> Sequence[ScenarioResult | DrillEnded]:
+def _flatten_runs(ended: AnyResult) -> Sequence[ScenarioResult | DrillEnded]:
     return [run for point in ended.points for run in point.results] if isinstance(ended, RunSeries) else [ended]
 
 

@@ -43,8 +43,8 @@ _FAULT_SOURCE_TEXTS = {"you": "by you", "drill": "by the drill", "schedule": "as
 
 def headline(ended: ScenarioResult | DrillEnded | RunSeries, name: str = "") -> str:
     """Return a line such as ``passed: 116.6 req/s, p99 3.4 ms, …``, prefixed with ``name`` if given."""
-    said = ", ".join(headline_texts(ended))
-    return f"{f'{name} ' if name else ''}{verdict_prefix(verdict_of(ended))}{': ' if said else ''}{said}"
+    parts = ", ".join(headline_texts(ended))
+    return f"{f'{name} ' if name else ''}{verdict_prefix(verdict_of(ended))}{': ' if parts else ''}{parts}"
 
 
 def overall_headline(results: Sequence[ScenarioResult], others: Sequence[ExitReason] = ()) -> str:
@@ -52,8 +52,8 @@ def overall_headline(results: Sequence[ScenarioResult], others: Sequence[ExitRea
     verdict, names, metrics = overall_verdict(results, others)
     if len(results) == 1 and verdict.exit_code in (*(one.code for one in verdict_of(results[0]).reasons), EXIT_OK):
         return headline(results[0])
-    said = [f"{len(results)} scenario{'s' * (len(results) != 1)}", *(one.text for one in metrics)]
-    return f"{verdict_prefix(verdict, names)}: {', '.join(said)}"
+    parts = [f"{len(results)} scenario{'s' * (len(results) != 1)}", *(one.text for one in metrics)]
+    return f"{verdict_prefix(verdict, names)}: {', '.join(parts)}"
 
 
 def overall_verdict(
@@ -68,9 +68,9 @@ def overall_verdict(
     runs, metrics = [run for one in results for run in runs_of(one)], []
     if failures := sum(run.failures for run in runs):
         metrics.append(_failures(failures, sum(run.requests for run in runs)))
-    if held := sum(not election.stalled for one in results for election in one.elections):
-        metrics.append(HeadlineMetric(HeadlineTopic.ELECTIONS, f"{held} election{'s' * (held != 1)}"))
-    return verdict, names, [*metrics, *_totals(list(results)), *_violations(verdict, *results)]
+    if real := sum(not election.stalled for one in results for election in one.elections):
+        metrics.append(HeadlineMetric(HeadlineTopic.ELECTIONS, f"{real} election{'s' * (real != 1)}"))
+    return verdict, names, [*metrics, *_total_metrics(list(results)), *_violations(verdict, *results)]
 
 
 def verdict_prefix(verdict: Verdict, scenarios: str = "") -> str:
@@ -90,7 +90,7 @@ def headline_metrics(ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator
             )
             if (p99 := median_of(ended, "p99_us")) is not None:
                 yield HeadlineMetric(HeadlineTopic.P99, f"p99 {milliseconds(p99)} ms")
-            yield from _workload_counts(ended)
+            yield from _swap_watch_lease_counts(ended)
             if len(ended.repeats) > 1:
                 yield HeadlineMetric(HeadlineTopic.OTHER, f"medians of {len(ended.repeats)} runs")
             if failures := sum(run.failures for run in runs_of(ended)):
@@ -108,16 +108,16 @@ def headline_metrics(ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator
         case RunSeries():
             yield from series_metrics(ended)
             if ended.capacity is None:
-                yield from _totals([result for point in ended.points for result in point.results])
+                yield from _total_metrics([result for point in ended.points for result in point.results])
     yield from _violations(verdict_of(ended), ended)
 
 
-def _workload_counts(result: ScenarioResult) -> Iterator[HeadlineMetric]:
+def _swap_watch_lease_counts(result: ScenarioResult) -> Iterator[HeadlineMetric]:
     for finding in result.findings:
-        counts = [(finding.metrics.get(name), words) for name, words in _COUNTS_OF_CHECK.get(finding.check, {}).items()]
-        if said := [f"{count:,} {words}" for count, words in counts if isinstance(count, int)]:
+        counts = [(finding.metrics.get(name), label) for name, label in _COUNTS_OF_CHECK.get(finding.check, {}).items()]
+        if parts := [f"{count:,} {label}" for count, label in counts if isinstance(count, int)]:
             scope = " in one run" * (len(result.repeats) > 1)
-            yield HeadlineMetric(HeadlineTopic.THROUGHPUT, ", ".join(said) + scope, said[0])
+            yield HeadlineMetric(HeadlineTopic.THROUGHPUT, ", ".join(parts) + scope, parts[0])
 
 
 def _failures(failures: int, requests: int, scope: str = "") -> HeadlineMetric:
@@ -125,7 +125,7 @@ def _failures(failures: int, requests: int, scope: str = "") -> HeadlineMetric:
     return HeadlineMetric(HeadlineTopic.OTHER, text, f"{failures:,} failed{scope}")
 
 
-def _totals(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
+def _total_metrics(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
     if outages := [outage.seconds for result in results for outage in result.outages]:
         yield HeadlineMetric(HeadlineTopic.DOWNTIME, f"write downtime max {seconds(max(outages))}")
     yield from _stall(results)
@@ -133,11 +133,11 @@ def _totals(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
 
 
 def _elections_and_downtime(result: ScenarioResult) -> Iterator[HeadlineMetric]:
-    held = [one for one in result.elections if not one.stalled]
-    if held:
-        counts = Counter(map(_cause, held))
+    real = [one for one in result.elections if not one.stalled]
+    if real:
+        counts = Counter(map(_cause, real))
         causes = ", ".join(f"{count} " * (len(counts) > 1) + cause for cause, count in counts.items())
-        elections = f"{len(held)} election{'s' * (len(held) != 1)}"
+        elections = f"{len(real)} election{'s' * (len(real) != 1)}"
         yield HeadlineMetric.with_detail(HeadlineTopic.ELECTIONS, elections, f" ({causes})")
     gaps = [one.seconds for one in result.outages]
     if gaps:

@@ -41,15 +41,15 @@ class PreviousRun:
 
     def with_comparison(self, result: ScenarioResult) -> ScenarioResult:
         """Attach the comparison to the result if both runs were completed with the same settings."""
-        kept = self._result
-        if kept is None:
+        saved = self._result
+        if saved is None:
             return result
-        old, new = self._manifest(kept), self._manifest(result)
+        old, new = self._manifest(saved), self._manifest(result)
         if old is None or new is None or not same_settings(old, new):
             return result
         changes = []
         for measure in _COMPARED:
-            before, after = values_of(kept, measure), values_of(result, measure)
+            before, after = values_of(saved, measure), values_of(result, measure)
             apart = difference(before, after)
             if apart is not None:
                 change = Change(measure, spread(before).mean, spread(after).mean, apart.change, apart.noise)
@@ -57,10 +57,10 @@ class PreviousRun:
         if not changes:
             return result
         comparison = Comparison(
-            kept_at=kept.outcome.ended,
-            runs_before=len(runs_of(kept)),
+            kept_at=saved.outcome.ended,
+            runs_before=len(runs_of(saved)),
             runs_after=len(runs_of(result)),
-            entries_before=kept.entries_before,
+            entries_before=saved.entries_before,
             changes=tuple(changes),
         )
         return replace(result, comparison=comparison)

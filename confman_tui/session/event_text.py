@@ -120,8 +120,8 @@ def line_of(event: Event, name: NodeNamer, known: Collection[float], now: float)
             return _throughput_recovery_line(election)
         case ElectionMeasured(one):
             return EventLine(elected_at(one), "◔", election_text(one, name), Topic.CLUSTER, election_level(one))
-        case ReturnMeasured(returned):
-            return _node_recovery_line(returned, name)
+        case ReturnMeasured(recovery):
+            return _node_recovery_line(recovery, name)
         case VerificationEnded(scenario, result):
             return _finding_event_line(scenario, durability_finding(result), now)
         case LateWritesFound(scenario, at, keys):
@@ -240,14 +240,14 @@ def election_level(election: Election) -> Level:
     return Level.WARNING if worse else Level.INFO
 
 
-def _node_recovery_line(returned: NodeRecovery, name: NodeNamer) -> EventLine | None:
+def _node_recovery_line(recovery: NodeRecovery, name: NodeNamer) -> EventLine | None:
     """Return a line on the recovery's steps or, once it is over, on its cost to clients, if any."""
-    node, at = name(returned.node), returned.at + (returned.total_s or 0.0)
-    if returned.over:
-        cost = recovery_cost_text(returned)
+    node, at = name(recovery.node), recovery.at + (recovery.total_s or 0.0)
+    if recovery.over:
+        cost = recovery_cost_text(recovery)
         return EventLine(at, "↘", f"recovery of {node}: {cost}", Topic.CLUSTER, Level.WARNING) if cost else None
-    level = Level.INFO if returned.follows_s is not None else Level.WARNING
-    return EventLine(at, "←", f"recovery of {node}: {recovery_steps_text(returned)}", Topic.CLUSTER, level)
+    level = Level.INFO if recovery.follows_s is not None else Level.WARNING
+    return EventLine(at, "←", f"recovery of {node}: {recovery_steps_text(recovery)}", Topic.CLUSTER, level)
 
 
 def _throughput_recovery_line(election: Election) -> EventLine | None:
@@ -263,7 +263,7 @@ def _scenario_started_text(event: ScenarioStarted) -> str:
         people += f", {formatting.format_target_rate(event.rate)}"
     span = "until stopped" if event.duration_s is None else f"{event.duration_s:.0f} s"
     parts = [people, span, f"{formatting.count(event.entries_before)} keys"]
-    parts += [words] if (words := read_routing_text(event.reads)) else []
+    parts += [routing] if (routing := read_routing_text(event.reads)) else []
     parts += [event.step] if event.step else []
     parts += [f"run {event.run} of {event.runs}"] if event.runs > 1 else []
     parts += [f"after {event.warmup_s:g} s of warm-up"] if event.warmup_s else []

@@ -49,7 +49,7 @@ class SessionThread:
         self._warned_of_quorum: tuple[FaultKind, str] | None = None
         self._activities: Activities | None = None
         self._quit: asyncio.Event | None = None
-        self._quit_asked = threading.Event()
+        self._quit_requested = threading.Event()
         self._sink: Sink = lambda event: None
         self._crash: BaseException | None = None
 
@@ -88,7 +88,7 @@ class SessionThread:
         activities = self._activities = Activities(session, session.show)
         activities.begin(_OPEN)
         taking_commands.set()
-        if self._quit_asked.is_set():
+        if self._quit_requested.is_set():
             self._quit.set()
         try:
             await self._quit.wait()
@@ -237,7 +237,7 @@ class SessionThread:
     # -- commands: the end
 
     def quit(self) -> None:
-        self._quit_asked.set()
+        self._quit_requested.set()
         quit_event, loop = self._quit, self._loop
         if quit_event is not None and loop is not None:
             with contextlib.suppress(RuntimeError):  # the loop is closed

@@ -49,7 +49,7 @@ _WRITING_FLAGS = (
     "late",
     "entries",
 )
-_FLAGS_OF_A_RUN = (
+_RUN_FLAGS = (
     *("demo", "scenario", "fresh", "users", "rate", "reads", "duration", "payload", "nodes", "host"),
     *("step", "warmup", "repeat", "entries", "threshold", "faults", "seed", "workload", "locustfile"),
 )
@@ -342,7 +342,7 @@ def _check_bench(draft: Draft) -> None:
         )
     if results_only:
         _refuse_flags(
-            draft, _FLAGS_OF_A_RUN, "--results-only only shows saved results and runs nothing, so leave {flag} out"
+            draft, _RUN_FLAGS, "--results-only only shows saved results and runs nothing, so leave {flag} out"
         )
     if headless and not (values["user_steps"] or values["rate_steps"] or values["payload_steps"]):
         _refuse_flags(draft, ["step"], "{flag} is the length of a step: it needs several --users, --rate or --payload")

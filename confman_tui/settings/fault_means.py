@@ -162,8 +162,8 @@ class FaultMeans:
         return self._fill_placeholders(kind, self._placeholders(kind, target, "") | peers)
 
     def _placeholders(self, kind: FaultKind, target: CommandTarget, prefix: str) -> dict[str, str]:
-        meant = {"host": target.host, "port": str(target.port)}
-        meant |= {"number": str(target.number), "index": str(target.number - 1)}
+        positions = {"host": target.host, "port": str(target.port)}
+        positions |= {"number": str(target.number), "index": str(target.number - 1)}
         found = _PLACEHOLDER.findall(self.commands[kind])
         used = [name for name in _NODE_PLACEHOLDERS if prefix + name in found]
         if "member" in used and not target.member:
@@ -172,4 +172,4 @@ class FaultMeans:
         # Names are the server's text, and a command may pass them on to a shell elsewhere, as ssh does.
         if any(place in used and not _SAFE_NAME.fullmatch(name) for place, name in names.items()):
             raise ValueError("has a name with characters other than letters, digits, dots, hyphens and underscores")
-        return {prefix + name: value for name, value in (meant | names).items()}
+        return {prefix + name: value for name, value in (positions | names).items()}

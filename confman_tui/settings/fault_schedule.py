@@ -226,16 +226,16 @@ def _format_node_count(count: int) -> str:
 
 def _check_quorum(schedule: Schedule, nodes: int) -> None:
     """Check that faults that are never undone leave a majority, counting each role target as another node."""
-    standing: list[FaultStep] = []
+    lasting: list[FaultStep] = []
     for number, step in enumerate(schedule):
         if step.kind is None:
-            standing = [one for one in standing if step.target not in (ALL, one.target)]
+            lasting = [one for one in lasting if step.target not in (ALL, one.target)]
         elif step.kind in REMOVES_NODE and step.for_s is None and not _revived(schedule[number:], step):
-            if step.number is None or step.number not in [one.number for one in standing]:
-                standing.append(step)
-            taken = sum(quorum_of(nodes) if one.target == MAJORITY else 1 for one in standing)
+            if step.number is None or step.number not in [one.number for one in lasting]:
+                lasting.append(step)
+            taken = sum(quorum_of(nodes) if one.target == MAJORITY else 1 for one in lasting)
             if nodes - taken < quorum_of(nodes):
-                others = " and ".join(f"'{one}'" for one in standing[:-1])
+                others = " and ".join(f"'{one}'" for one in lasting[:-1])
                 together = f" together with {others}" if others else ""
                 raise ScheduleError(
                     f"'{step}'{together} leaves no majority of {_format_node_count(nodes)} and is "

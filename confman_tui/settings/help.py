@@ -65,7 +65,7 @@ HELP_OVERRIDES = {
     },
 }
 """Descriptions of settings whose meaning or default differs in a command."""
-_MOST_USED = {
+_COMMON_FLAGS = {
     BENCH: (
         *(
             "demo",
@@ -117,10 +117,10 @@ _FLAG_WIDTH = 26
 
 
 def help_text(command: str, *, everything: bool = False) -> str:
-    short = () if everything else _MOST_USED.get(command, ())
+    short = () if everything else _COMMON_FLAGS.get(command, ())
     formatter = click.HelpFormatter(max_width=10_000)
     general = [("-h, --help", "show this help message and exit")]
-    if command in _MOST_USED:
+    if command in _COMMON_FLAGS:
         whole = "list every flag, environment variable and exit code" if command == BENCH else "list every flag"
         general.append(("--help-all", f"{whole}, and exit"))
     if command == BENCH:

@@ -37,7 +37,7 @@ class OperationKind(StrEnum):
 
 READ_KINDS = frozenset((OperationKind.GET, OperationKind.LIST))
 WRITE_KINDS = frozenset(OperationKind) - READ_KINDS
-_NEED_SEEDING = (OperationKind.GET, OperationKind.OVERWRITE, OperationKind.DELETE, OperationKind.LIST)
+_KINDS_NEEDING_KEYS = (OperationKind.GET, OperationKind.OVERWRITE, OperationKind.DELETE, OperationKind.LIST)
 
 
 class Distribution(StrEnum):
@@ -92,7 +92,7 @@ class Workload:
 
     @property
     def seeded_keys(self) -> int:
-        return self.keys if self.share(*_NEED_SEEDING) else 0
+        return self.keys if self.share(*_KINDS_NEEDING_KEYS) else 0
 
     @property
     def read_only(self) -> bool:

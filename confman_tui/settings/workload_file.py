@@ -23,7 +23,7 @@ from confman_tui.settings.workload import (
 DEFAULT_KEYS = 1000
 MAX_VALUE_SIZES = 32
 _MAX_WEIGHT = 10**9
-_MAX_NAME = 32
+_MAX_NAME_CHARS = 32
 _T = TypeVar("_T")
 
 
@@ -64,7 +64,7 @@ def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
         name=given.get("name") or name_from(stem),
         mix=given["operations"],
         keys=keys,
-        **{_ATTRIBUTE_BY_FIELD.get(field, field): value for field, value in given.items() if field in _OPTIONAL},
+        **{_ATTRIBUTE_BY_FIELD.get(field, field): value for field, value in given.items() if field in _OPTIONAL_FIELDS},
     )
     pace = {
         _ATTRIBUTE_BY_FIELD.get(field, field): given[field] for field in ("users", "duration", "rate") if field in given
@@ -96,27 +96,27 @@ def _parse_field(field: str, parse: Callable[[Any], _T], value: object) -> _T:
         raise ValueError(f"{field}: {error}") from None
 
 
-def _text(value: object) -> str:
+def _scalar_text(value: object) -> str:
     if isinstance(value, bool) or not isinstance(value, str | int | float):
         raise ValueError("must be a number or a string")
     return str(value)
 
 
-def _scalar(parse: Callable[[str], _T]) -> Callable[[object], _T]:
-    return lambda value: parse(_text(value))
+def _scalar_parser(parse: Callable[[str], _T]) -> Callable[[object], _T]:
+    return lambda value: parse(_scalar_text(value))
 
 
-def _count(low: int, high: int) -> Callable[[object], int]:
+def _count_parser(low: int, high: int) -> Callable[[object], int]:
     def parse(value: object) -> int:
         if isinstance(value, float) and 0 < value < 1000:  # TOML reads 2.000 as 2
             raise ValueError(f"must be a whole number from {low} to {high}, without a point")
-        return values.integer(low, high)(_text(value))
+        return values.integer(low, high)(_scalar_text(value))
 
     return parse
 
 
-def _weight(value: object) -> float:
-    text = _text(value)
+def _parse_weight(value: object) -> float:
+    text = _scalar_text(value)
     weight = value if isinstance(value, float) else values.number(values.tidy(text).removesuffix("%").strip())
     if weight is None or not 0 <= weight <= _MAX_WEIGHT:
         raise ValueError(f"{values.quote_input(text)} must be a weight from 0 to {_MAX_WEIGHT:,}")
@@ -129,29 +129,29 @@ def _positive_weights(weights: Mapping[_T, float]) -> dict[_T, float]:
     return {key: weight for key, weight in weights.items() if weight}
 
 
-def _operations(table: object) -> dict[OperationKind, float]:
+def _parse_operations(table: object) -> dict[OperationKind, float]:
     if not isinstance(table, dict):
         raise ValueError("must be a table: [operations], then weights such as get = 95")
     given = _normalise_keys(table, tuple(OperationKind), "operation")
     return _positive_weights(
-        {kind: _parse_field(kind, _weight, given[kind]) for kind in OperationKind if kind in given}
+        {kind: _parse_field(kind, _parse_weight, given[kind]) for kind in OperationKind if kind in given}
     )
 
 
-def _value_sizes(value: object) -> tuple[tuple[int, float], ...]:
+def _parse_value_sizes(value: object) -> tuple[tuple[int, float], ...]:
     listed = value if isinstance(value, list) else [value]
     pairs = list(value.items()) if isinstance(value, dict) else [(size, 1) for size in listed]
     if not 1 <= len(pairs) <= MAX_VALUE_SIZES:
         raise ValueError(f"must have 1 to {MAX_VALUE_SIZES} sizes")
     weights: dict[int, float] = {}
     for written, weight in pairs:
-        size = values.payload(_text(written))
-        weights[size] = weights.get(size, 0.0) + _parse_field(values.quote_input(str(written)), _weight, weight)
+        size = values.payload(_scalar_text(written))
+        weights[size] = weights.get(size, 0.0) + _parse_field(values.quote_input(str(written)), _parse_weight, weight)
     return tuple(sorted(_positive_weights(weights).items()))
 
 
-def _think_time(value: object) -> tuple[float, float]:
-    texts = [_text(part) for part in (value if isinstance(value, list) else [value])]
+def _parse_think_time(value: object) -> tuple[float, float]:
+    texts = [_scalar_text(part) for part in (value if isinstance(value, list) else [value])]
     for text in texts:
         if values.number(values.tidy(text)):
             raise ValueError(f'{values.quote_input(text)} needs a unit, as in "10ms" or "1s"')
@@ -161,11 +161,11 @@ def _think_time(value: object) -> tuple[float, float]:
     return times[0], times[-1]
 
 
-def _name(text: str) -> str:
+def _parse_name(text: str) -> str:
     name = values.tidy(text).lower().replace("_", "-")
-    if not re.fullmatch(r"[a-z][a-z0-9-]*", name) or len(name) > _MAX_NAME:
+    if not re.fullmatch(r"[a-z][a-z0-9-]*", name) or len(name) > _MAX_NAME_CHARS:
         raise ValueError(
-            f"{values.quote_input(text)} must be up to {_MAX_NAME} letters (a-z), digits and hyphens, a letter first"
+            f"{values.quote_input(text)} must be up to {_MAX_NAME_CHARS} letters (a-z), digits and hyphens, a letter first"
         )
     if _is_reserved(name):
         raise ValueError(f"{name} is the name of a built-in scenario or command; choose another")
@@ -176,7 +176,7 @@ def name_from(stem: str) -> str:
     name = re.sub(r"[^a-z0-9]+", "-", stem.lower()).strip("-")
     if not name[:1].isalpha() or _is_reserved(name):
         name = f"workload-{name}"
-    return name[:_MAX_NAME].strip("-")
+    return name[:_MAX_NAME_CHARS].strip("-")
 
 
 def _is_reserved(name: str) -> bool:
@@ -185,20 +185,20 @@ def _is_reserved(name: str) -> bool:
 
 
 FIELDS: Mapping[str, Callable[[object], Any]] = {
-    "name": _scalar(_name),
-    "operations": _operations,
-    "keys": _count(1, MAX_KEYS),
-    "distribution": _scalar(lambda text: Distribution(values.choice(tuple(Distribution))(text))),
-    "value_size": _value_sizes,
-    "list_size": _count(1, MAX_LIST_SIZE),
-    "users": _count(1, values.MAX_USERS),
-    "rate": _scalar(values.rate),
-    "think_time": _think_time,
-    "duration": _scalar(values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")),
-    "watchers": _count(0, MAX_WATCHERS),
-    "leases": _count(0, MAX_LEASES),
-    "lease_ttl": _scalar(values.seconds(2.0, 3600.0, "2 s to 1 h")),
-    "routing": _scalar(values.choice(tuple(Routing))),
+    "name": _scalar_parser(_parse_name),
+    "operations": _parse_operations,
+    "keys": _count_parser(1, MAX_KEYS),
+    "distribution": _scalar_parser(lambda text: Distribution(values.choice(tuple(Distribution))(text))),
+    "value_size": _parse_value_sizes,
+    "list_size": _count_parser(1, MAX_LIST_SIZE),
+    "users": _count_parser(1, values.MAX_USERS),
+    "rate": _scalar_parser(values.rate),
+    "think_time": _parse_think_time,
+    "duration": _scalar_parser(values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")),
+    "watchers": _count_parser(0, MAX_WATCHERS),
+    "leases": _count_parser(0, MAX_LEASES),
+    "lease_ttl": _scalar_parser(values.seconds(2.0, 3600.0, "2 s to 1 h")),
+    "routing": _scalar_parser(values.choice(tuple(Routing))),
 }
 _ATTRIBUTE_BY_FIELD = {
     "value_size": "value_sizes",
@@ -206,4 +206,13 @@ _ATTRIBUTE_BY_FIELD = {
     "lease_ttl": "lease_ttl_s",
     "duration": "duration_s",
 }
-_OPTIONAL = ("distribution", "value_size", "list_size", "think_time", "watchers", "leases", "lease_ttl", "routing")
+_OPTIONAL_FIELDS = (
+    "distribution",
+    "value_size",
+    "list_size",
+    "think_time",
+    "watchers",
+    "leases",
+    "lease_ttl",
+    "routing",
+)

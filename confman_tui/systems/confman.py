@@ -36,7 +36,7 @@ _T = TypeVar("_T")
 _READ_HEADERS: Final = {"Accept": "application/json", "Accept-Encoding": "identity"}
 _WRITE_HEADERS: Final = {"Content-Type": "application/json"}
 _NO_HEADERS: Final[dict[str, str]] = {}
-_CONTROLS: Final = bytes(range(32))
+_CONTROL_BYTES: Final = bytes(range(32))
 _ESCAPED_PLUS: Final = b"\\u002B"
 _MAX_TERM: Final = 2**63 - 1
 """Terms are signed 64-bit integers."""
@@ -151,7 +151,7 @@ class Confman:
         return Outcome(Meaning.FOREIGN, False, title)
 
     def encoded(self, value: bytes) -> bytes:
-        if len(value.translate(None, _CONTROLS)) != len(value):
+        if len(value.translate(None, _CONTROL_BYTES)) != len(value):
             return json.dumps(value.decode("utf-8", "replace"))[1:-1].encode()
         return value.replace(b"\\", b"\\\\").replace(b'"', b'\\"')
 
@@ -167,8 +167,8 @@ class Confman:
         return _Read(namespace, key, known, compared)
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
-        told = {"description": description, "owner": owner}
-        body = json.dumps({name: text for name, text in told.items() if text is not None}, separators=(",", ":"))
+        attributes = {"description": description, "owner": owner}
+        body = json.dumps({name: text for name, text in attributes.items() if text is not None}, separators=(",", ":"))
         return Request("PUT", namespace_path(namespace), body.encode(), _WRITE_HEADERS)
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
@@ -181,13 +181,13 @@ class Confman:
 
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
         """List a namespace's entries. Confman omits values of 64 KB and more."""
-        return _List(
+        return _JsonListing(
             f"{namespace_path(namespace)}/config",
             lambda item: Entry(namespace, _string_field(item, "key"), _string_field(item, "value")),
         )
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
-        return _List(
+        return _JsonListing(
             "/api/v1/namespaces",
             lambda item: Namespace(
                 _string_field(item, "path"),
@@ -197,7 +197,7 @@ class Confman:
         )
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
-        return _Count(beginning, without)
+        return _KeyCount(beginning, without)
 
 
 def namespace_path(namespace: str) -> str:
@@ -271,7 +271,7 @@ class _Read:
         return str(entry["value"])
 
 
-class _List(Generic[_T]):
+class _JsonListing(Generic[_T]):
     def __init__(self, path: str, make: Callable[[Any], _T]) -> None:
         self.request: Request | None = Request("GET", path)
         self._make = make
@@ -286,18 +286,18 @@ class _List(Generic[_T]):
         return ()
 
 
-class _Count:
+class _KeyCount:
     """Counts the whole cluster's keys in one response. Confman has no count, and listing each namespace would take many
     requests (each with a read barrier) and miss keys outside any namespace."""
 
-    _TAIL = 64
+    _OVERLAP_BYTES = 64
     """Bytes carried over between chunks: more than any match, so that a match across two chunks is found."""
 
     def __init__(self, beginning: str, without: Sequence[str]) -> None:
         self.request: Request | None = Request("GET", "/api/v1/configs")
         # In JSON, a quote inside a string is escaped, so these bytes occur only where an entry names its namespace.
-        but = f'(?!(?:{"|".join(map(re.escape, without))})")' if without else ""
-        self._entry = re.compile(rf'"ns"\s*:\s*"{but}{re.escape(beginning)}'.encode())
+        exclusion = f'(?!(?:{"|".join(map(re.escape, without))})")' if without else ""
+        self._entry = re.compile(rf'"ns"\s*:\s*"{exclusion}{re.escape(beginning)}'.encode())
         self._tail = b""
         self._begun = False
 
@@ -307,7 +307,7 @@ class _Count:
             if not data.startswith(b"["):
                 raise ValueError("no list")
         data = self._tail + data
-        whole = max(0, len(data) - self._TAIL)
+        whole = max(0, len(data) - self._OVERLAP_BYTES)
         self._tail = data[whole:]
         yield sum(1 for match in self._entry.finditer(data) if match.start() < whole)
 

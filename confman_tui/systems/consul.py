@@ -43,7 +43,7 @@ _T = TypeVar("_T")
 _NO_HEADERS: Final[dict[str, str]] = {}
 _CONSISTENT: Final = "consistent"
 _QUERY_BY_CONSISTENCY: Final = {"": "?consistent", _CONSISTENT: "?consistent", "default": "", "stale": "?stale"}
-_VALUE: Final = b'"Value":"'
+_VALUE_FIELD: Final = b'"Value":"'
 _TRUE: Final = b"true"
 _LEADER_REQUEST: Final = Request("GET", "/v1/status/leader")
 _SERVERS_REQUEST: Final = Request("GET", "/v1/operator/raft/configuration?stale")
@@ -147,9 +147,9 @@ class Consul:
         """Parse ``/v1/agent/self``, which names the leader by its Raft address. A non-voter counts as a learner: a read
         replica always, a restarted server for 10 to 25 s."""
         try:
-            answer = json.loads(body)
-            if "Server" in answer["Config"] and not answer["Config"]["Server"]:
-                name, version = line(answer["Config"]["NodeName"]), line(answer["Config"]["Version"])
+            agent = json.loads(body)
+            if "Server" in agent["Config"] and not agent["Config"]["Server"]:
+                name, version = line(agent["Config"]["NodeName"]), line(agent["Config"]["Version"])
                 return Status(
                     False,
                     False,
@@ -158,15 +158,15 @@ class Consul:
                     f"client agent {name}",
                     version,
                     proxy=True,
-                    connection_limit=_connection_limit(answer),
+                    connection_limit=_connection_limit(agent),
                 )
-            raft, member = answer["Stats"]["raft"], answer["Member"]
-            state, term, leader = raft["state"], raft["term"], answer["Stats"]["consul"]["leader_addr"]
+            raft, member = agent["Stats"]["raft"], agent["Member"]
+            state, term, leader = raft["state"], raft["term"], agent["Stats"]["consul"]["leader_addr"]
             address = f"{_bracket_ipv6(member['Addr'])}:{member['Tags']['port']}"
-            votes = f"Suffrage:Voter ID:{answer['Config']['NodeID']} " in raft["latest_configuration"]
-            learns = f"Suffrage:Nonvoter ID:{answer['Config']['NodeID']} " in raft["latest_configuration"]
+            votes = f"Suffrage:Voter ID:{agent['Config']['NodeID']} " in raft["latest_configuration"]
+            learns = f"Suffrage:Nonvoter ID:{agent['Config']['NodeID']} " in raft["latest_configuration"]
             servers = tuple(map(line, _SERVER_ID.findall(raft["latest_configuration"])))
-            version = line(answer["Config"]["Version"])
+            version = line(agent["Config"]["Version"])
         except (ValueError, KeyError, TypeError, RecursionError):
             outcome = self.outcome(code, body)
             if outcome.meaning in UNKNOWN_CLIENT:
@@ -188,7 +188,7 @@ class Consul:
             identity=servers,
             learner=learns,
             vitals=consul_health.vitals_of(version, raft),
-            connection_limit=_connection_limit(answer),
+            connection_limit=_connection_limit(agent),
         )
 
     def members(self, body: bytes) -> MemberList:
@@ -276,10 +276,10 @@ class Consul:
 
     def swap_result(self, body: bytes) -> Swap:
         """Parse a swap's response. The status is no help: a missing permission is a 409, like a conflict."""
-        answer = json.loads(body)
-        if answer["Errors"] and answer["Errors"][0]["What"].endswith("index is stale"):
+        agent = json.loads(body)
+        if agent["Errors"] and agent["Errors"][0]["What"].endswith("index is stale"):
             return Swap(False, None)
-        return Swap(True, Versioned(int(answer["Results"][0]["KV"]["ModifyIndex"])))
+        return Swap(True, Versioned(int(agent["Results"][0]["KV"]["ModifyIndex"])))
 
     def versioned(self, body: bytes) -> Versioned:
         (entry,) = json.loads(body)
@@ -297,7 +297,7 @@ class Consul:
                 raise ValueError("a key that was not asked for")
             return Entry(namespace, key[len(before) :], text_of(item["Value"] or "") if values else "")
 
-        return _List(before, "recurse" if values else "keys", entry, consistency)
+        return _PrefixListing(before, "recurse" if values else "keys", entry, consistency)
 
     def local_entries(self, namespace: str) -> Listing[Entry]:
         return self.entries(namespace, consistency="stale")
@@ -311,11 +311,11 @@ class Consul:
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
         names = {f"{name}/": Namespace(name) for name in among}
         beginning = commonprefix(list(among))  # noqa: RUF071 (a key's beginning is no folder)
-        return _List(beginning, "keys&separator=/", names.get)
+        return _PrefixListing(beginning, "keys&separator=/", names.get)
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
         left_out = tuple(f"{name}/" for name in without)
-        return _List(beginning, "keys", lambda key: int(not key.startswith(left_out)))
+        return _PrefixListing(beginning, "keys", lambda key: int(not key.startswith(left_out)))
 
 
 def _connection_limit(agent: Mapping[str, Any]) -> int | None:
@@ -345,16 +345,16 @@ class _StatusReader:
         self._errors = 0
 
     def status(self, code: int, body: bytes) -> Status | None:
-        asked, self.status_request = self.status_request, self._consul.status_request
+        sent, self.status_request = self.status_request, self._consul.status_request
         known = self._known
         if known is not None and known.proxy:
             return self._client_agent_status(known, code, body)
-        if known is not None and asked is _LEADER_REQUEST:
+        if known is not None and sent is _LEADER_REQUEST:
             self._polls_since_change += 1
             if code != 200 or body.strip() != json.dumps(known.leader).encode():
                 self._polls_since_change = 0
                 return None
-        elif known is not None and asked is _SERVERS_REQUEST:
+        elif known is not None and sent is _SERVERS_REQUEST:
             try:
                 votes = [one["Voter"] for one in json.loads(body)["Servers"] if one["Address"] == known.member]
                 known = self._known = replace(known, ready=bool(votes), learner=bool(votes) and not any(votes))
@@ -369,7 +369,7 @@ class _StatusReader:
             if known.leader is not None and self._may_list:
                 self.status_request = _SERVERS_REQUEST
                 return None
-        due = asked is _LEADER_REQUEST and (
+        due = sent is _LEADER_REQUEST and (
             self._polls_since_change in _EARLY_REFRESH_POLLS or self._polls_since_change % _REFRESH_EVERY_POLLS == 0
         )
         if known.ready and not (known.learner or due):
@@ -417,7 +417,7 @@ class _Read:
 
     def is_in(self, body: bytes | None) -> bool:
         at = body.find(self._head) if body and body.rstrip().endswith(b"]") else -1
-        if body and at >= 0 and (self._encoded is None or self._encoded.is_behind(body, _VALUE, at)):
+        if body and at >= 0 and (self._encoded is None or self._encoded.is_behind(body, _VALUE_FIELD, at)):
             return True
         try:
             value = self.value(body or b"")
@@ -435,7 +435,7 @@ class _Read:
             raise ValueError("no key") from error
 
 
-class _List(Generic[_T]):
+class _PrefixListing(Generic[_T]):
     """Lists all keys with a prefix in one request, skipping the items for which ``make`` returns None."""
 
     def __init__(

@@ -54,11 +54,11 @@ _KEYS_ONLY_PAGE_SIZE: Final = 10_000
 """A node walks the whole range for each page, so pages must be few."""
 _STATUS_DENIED: Final = "permission denied; it needs a --user, and in some etcd versions one with the root role"
 _SIZE_ADVICE: Final = "use smaller values, or raise etcd's --max-request-bytes"
-_HEADER: Final = b'{"header":{'
+_RESPONSE_START: Final = b'{"header":{'
 _NULL: Final = "AA=="
 """The byte 0, which as a range's start and end selects all keys."""
-_LIST: Final = re.compile(rb'"kvs"\s*:\s*(?=\[)')
-_VALUE: Final = b'"value":"'
+_KVS_START: Final = re.compile(rb'"kvs"\s*:\s*(?=\[)')
+_VALUE_FIELD: Final = b'"value":"'
 
 _DONE: Final = Outcome(Meaning.DONE, False)
 _ERROR_MEANINGS: Final = (
@@ -142,18 +142,18 @@ class Etcd:
     )
 
     def status(self, code: int, body: bytes) -> Status:
-        answer = _json_object_or_empty(body)
+        response = _json_object_or_empty(body)
         outcome = self.outcome(code, body)
         if outcome.meaning in UNKNOWN_CLIENT:
             reason = _STATUS_DENIED if "permission denied" in outcome.text else self.facts.explain(outcome)
             raise StatusError(f"refuses to tell its status: {reason}", foreign=False)
-        header = answer.get("header")
-        if code != 200 or not isinstance(header, dict) or "member_id" not in header or "version" not in answer:
-            raise StatusError(described(code, _error_message(answer).encode() or body), foreign=True)
-        member, leader = str(header["member_id"]), str(answer.get("leader", "0"))
+        header = response.get("header")
+        if code != 200 or not isinstance(header, dict) or "member_id" not in header or "version" not in response:
+            raise StatusError(described(code, _error_message(response).encode() or body), foreign=True)
+        member, leader = str(header["member_id"]), str(response.get("leader", "0"))
         # In an election the node's header can be a term ahead of its status.
-        term = str(answer.get("raftTerm", header.get("raft_term", "0")))
-        if not all(_is_number(one) for one in (member, leader, term)):
+        term = str(response.get("raftTerm", header.get("raft_term", "0")))
+        if not all(_is_uint64(one) for one in (member, leader, term)):
             raise StatusError("member, leader or term is not an integer from 0 to 2^64-1", foreign=False)
         known, cluster = leader != "0", str(header.get("cluster_id"))
         return Status(
@@ -162,16 +162,16 @@ class Etcd:
             int(term),
             leader if known else None,
             member,
-            line(answer["version"]),
-            identity=(_hex_id(cluster),) if _is_number(cluster) else (),
-            learner=answer.get("isLearner") is True,
-            vitals=etcd_health.vitals_of(answer),
+            line(response["version"]),
+            identity=(_hex_id(cluster),) if _is_uint64(cluster) else (),
+            learner=response.get("isLearner") is True,
+            vitals=etcd_health.vitals_of(response),
         )
 
     def members(self, body: bytes) -> MemberList:
         """Parse the member list. A member has no name and no client URL until it has started."""
-        answer = _json_object_or_empty(body)
-        if answer["members"] and not any("ID" in member for member in answer["members"]):
+        response = _json_object_or_empty(body)
+        if response["members"] and not any("ID" in member for member in response["members"]):
             raise ValueError("a gRPC proxy lists itself instead of the members")
         members = tuple(
             Member(
@@ -181,9 +181,9 @@ class Etcd:
                 voter=not member.get("isLearner"),
                 client_urls=tuple(line(url, 300) for url in member.get("clientURLs", ())),
             )
-            for member in answer["members"]
+            for member in response["members"]
         )
-        return MemberList(members, _hex_id(answer["header"]["cluster_id"]))
+        return MemberList(members, _hex_id(response["header"]["cluster_id"]))
 
     def status_reader(self) -> StatusReader:
         return self
@@ -207,16 +207,16 @@ class Etcd:
         """Classify a response by its message, since one status can mean "not applied" or "unknown"."""
         if code == 200:
             return _DONE
-        answer = _json_object_or_empty(body)
-        text = _error_message(answer)
+        response = _json_object_or_empty(body)
+        text = _error_message(response)
         if not text and code == 400 and body:
             text = line(body[:200].decode("utf-8", "replace"), 100)
         for part, meaning, not_done in _ERROR_MEANINGS:
             if part in text:
                 return Outcome(meaning, not_done, f"NOSPACE, {text}" if meaning is Meaning.FULL else text)
-        if answer.get("code") in _BAD_REQUEST_CODES:
+        if response.get("code") in _BAD_REQUEST_CODES:
             return Outcome(Meaning.REJECTED, True, text)
-        return Outcome(Meaning.BUSY if text and "code" in answer else Meaning.FOREIGN, False, text)
+        return Outcome(Meaning.BUSY if text and "code" in response else Meaning.FOREIGN, False, text)
 
     def encoded(self, value: bytes) -> bytes:
         return b2a_base64(value, newline=False)
@@ -254,10 +254,10 @@ class Etcd:
         return self.swap(namespace, key, FUTURE_REVISION, value)
 
     def swap_result(self, body: bytes) -> Swap:
-        answer = json.loads(body)
-        if answer.get("succeeded") is True:
-            return Swap(True, Versioned(int(answer["header"]["revision"])))
-        return Swap(False, _versioned(answer["responses"][0]["response_range"]))
+        response = json.loads(body)
+        if response.get("succeeded") is True:
+            return Swap(True, Versioned(int(response["header"]["revision"])))
+        return Swap(False, _versioned(response["responses"][0]["response_range"]))
 
     def versioned(self, body: bytes) -> Versioned:
         return _versioned(json.loads(body))
@@ -266,12 +266,12 @@ class Etcd:
         return isinstance(_json_object_or_empty(body).get("header"), dict)
 
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
-        return _Entries(namespace, values)
+        return _PagedEntries(namespace, values)
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
         return _PrefixCounts(
             [f"{name}/" for name in among],
-            lambda counts: [Namespace(name) for name, held in zip(among, counts, strict=True) if held],
+            lambda counts: [Namespace(name) for name, count in zip(among, counts, strict=True) if count],
         )
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
@@ -311,7 +311,7 @@ class _Writer:
 
     def __call__(self, rest: str, value: bytes) -> tuple[str, bytes, bytes]:
         key = b2a_base64(self._rest + rest.encode(), newline=False)
-        return "/v3/kv/put", self._start + key + b'","value":"' + value + b'"}', _HEADER
+        return "/v3/kv/put", self._start + key + b'","value":"' + value + b'"}', _RESPONSE_START
 
     def is_done(self, body: bytes | None, proof: bytes) -> bool:
         if body and body.startswith(proof) and body.endswith(b"}}"):
@@ -335,7 +335,7 @@ class _Read:
 
     def is_in(self, body: bytes | None) -> bool:
         at = body.find(self._head) if body and body.endswith(b"}") else -1
-        if body and at >= 0 and (self._encoded is None or self._encoded.is_behind(body, _VALUE, at)):
+        if body and at >= 0 and (self._encoded is None or self._encoded.is_behind(body, _VALUE_FIELD, at)):
             return True
         try:
             value = self.value(body or b"")
@@ -344,10 +344,10 @@ class _Read:
         return value is not None and (self._known is None or value == self._known.first(self._known.size))
 
     def value(self, body: bytes) -> str | None:
-        answer = _json_object_or_empty(body)
-        if not isinstance(answer.get("header"), dict):
+        response = _json_object_or_empty(body)
+        if not isinstance(response.get("header"), dict):
             raise ValueError("no answer of etcd")
-        found = answer.get("kvs")
+        found = response.get("kvs")
         if not found:
             return None
         if not isinstance(found, list) or not isinstance(found[0], dict) or found[0].get("key") != self._key.decode():
@@ -355,7 +355,7 @@ class _Read:
         return text_of(found[0].get("value", ""))
 
 
-class _Entries:
+class _PagedEntries:
     def __init__(self, namespace: str, values: bool) -> None:
         self._namespace = namespace
         self._query = {
@@ -375,7 +375,7 @@ class _Entries:
     def feed(self, data: bytes) -> Iterator[Entry]:
         if self._parser is None:
             self._bytes_before_list += data
-            begun = _LIST.search(self._bytes_before_list)
+            begun = _KVS_START.search(self._bytes_before_list)
             if begun is None:
                 if len(self._bytes_before_list) > _MAX_ERROR_BYTES:
                     raise ValueError("no list")
@@ -385,9 +385,9 @@ class _Entries:
         for item in self._parser.feed(data):
             self._found += 1
             self._query["key"] = b64encode(b64decode(item["key"], validate=True) + b"\0").decode()
-            yield Entry(self._namespace, self._name(item["key"]), text_of(item.get("value", "")))
+            yield Entry(self._namespace, self._strip_namespace(item["key"]), text_of(item.get("value", "")))
 
-    def _name(self, key: str) -> str:
+    def _strip_namespace(self, key: str) -> str:
         namespace, slash, name = text_of(key).partition(f"{self._namespace}/")
         if namespace or not slash:
             raise ValueError("a key that was not asked for")
@@ -422,32 +422,32 @@ class _PrefixCounts(Generic[_T]):
 
     def end(self) -> Sequence[_T]:
         self.request = None
-        answers = _json_object_or_empty(self._body).get("responses")
-        if not isinstance(answers, list) or len(answers) != self._beginnings:
+        responses = _json_object_or_empty(self._body).get("responses")
+        if not isinstance(responses, list) or len(responses) != self._beginnings:
             raise ValueError("no numbers")
-        return self._make([int(one["response_range"].get("count", 0)) for one in answers])
+        return self._make([int(one["response_range"].get("count", 0)) for one in responses])
 
 
 def _json_object_or_empty(body: bytes | None) -> dict[str, Any]:
     try:
-        answer = json.loads(body or b"")
+        response = json.loads(body or b"")
     except (ValueError, RecursionError):
         return {}
-    return answer if isinstance(answer, dict) else {}
+    return response if isinstance(response, dict) else {}
 
 
-def _error_message(answer: dict[str, Any]) -> str:
+def _error_message(response: dict[str, Any]) -> str:
     """Return an error's message, which version 3.4 calls ``error`` and a streaming call nests there."""
-    if isinstance(answer.get("error"), dict):
-        answer = answer["error"]
-    return line(answer.get("message") or answer.get("error"), 100).removeprefix("etcdserver: ")
+    if isinstance(response.get("error"), dict):
+        response = response["error"]
+    return line(response.get("message") or response.get("error"), 100).removeprefix("etcdserver: ")
 
 
 def _hex_id(number: object) -> str:
-    if not _is_number(str(number)):
+    if not _is_uint64(str(number)):
         raise ValueError("an ID is not a number")
     return f"{int(str(number)):x}"
 
 
-def _is_number(text: str) -> bool:
+def _is_uint64(text: str) -> bool:
     return text.isascii() and text.isdigit() and len(text) <= 20 and int(text) < 2**64

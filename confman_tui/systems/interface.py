@@ -239,7 +239,7 @@ class Facts:
     def remarks_on(self, written_bytes: int, protocol: str) -> tuple[str, ...]:
         """Return the notes to show with the results of a run that wrote values of this size over this protocol."""
         named = [protocol_remark(self.protocols[protocol])] if protocol in self.protocols else []
-        return (*named, *(text for least, text in self.remarks.items() if written_bytes >= least))
+        return (*named, *(text for min_bytes, text in self.remarks.items() if written_bytes >= min_bytes))
 
     def explain(self, outcome: Outcome) -> str:
         """Return the server's reason for a refusal and the advice for it; empty if there is no advice."""

@@ -47,7 +47,16 @@ _OUTCOMES: Final = {
 _JSON: Final = {"Content-Type": "application/json"}
 _NO_HEADERS: Final[dict[str, str]] = {}
 _SAMPLE_KEY: Final = "bench-probe", "key-none"
-_METRICS: Final = ("flushes", "appends", "applies", "heartbeats", "to_leader", "to_candidate", "to_follower", "pending")
+_METRIC_NAMES: Final = (
+    "flushes",
+    "appends",
+    "applies",
+    "heartbeats",
+    "to_leader",
+    "to_candidate",
+    "to_follower",
+    "pending",
+)
 _MAX_STATUS_REQUESTS: Final = 5
 
 
@@ -95,8 +104,8 @@ def _validate_plugin(plugin: public.Plugin) -> None:
             raise public.PluginError(f"{method}: expected a Request to be returned, got {type(request).__name__}")
         request_of(request)
     request_of(next(plugin.get(key)))
-    if unknown := plugin.metrics.keys() - _METRICS:
-        raise public.PluginError(f"metrics has {min(unknown)}; choose from {', '.join(_METRICS)}")
+    if unknown := plugin.metrics.keys() - _METRIC_NAMES:
+        raise public.PluginError(f"metrics has {min(unknown)}; choose from {', '.join(_METRIC_NAMES)}")
     if plugin.supports("swap") and not plugin.supports("revision"):
         raise public.PluginError("swap needs revision")
 
@@ -286,18 +295,18 @@ def _printable_id(value: str | int | None) -> str | None:
     return None if value is None else line(str(value), 200) or None
 
 
-def _convert_status(said: public.NodeStatus) -> Status:
-    own = _printable_id(said.id)
-    leader = None if said.not_ready else _printable_id(said.leader) or (own if said.is_leader else None)
+def _convert_status(reported: public.NodeStatus) -> Status:
+    own = _printable_id(reported.id)
+    leader = None if reported.not_ready else _printable_id(reported.leader) or (own if reported.is_leader else None)
     if own is None and leader is not None:
-        if said.is_leader is None:
+        if reported.is_leader is None:
             raise public.PluginError("the plug-in's NodeStatus needs id or is_leader")
         # Without IDs, names are matched as addresses. Any name will do, because the leader claims its own.
         leader = leader if "://" in leader else f"http://{leader}"
-    leads = leader is not None and bool(own == leader if said.is_leader is None else said.is_leader)
-    version = line(said.version)
-    vitals = Vitals(version, unsigned(said.commit_index), unsigned(said.applied_index))
-    term, detail = unsigned(said.term), line(said.not_ready)
+    leads = leader is not None and bool(own == leader if reported.is_leader is None else reported.is_leader)
+    version = line(reported.version)
+    vitals = Vitals(version, unsigned(reported.commit_index), unsigned(reported.applied_index))
+    term, detail = unsigned(reported.term), line(reported.not_ready)
     return Status(leads, leader is not None, term, leader, own, version, vitals=vitals, detail=detail)
 
 

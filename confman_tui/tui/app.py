@@ -250,12 +250,12 @@ class ConfmanApp(
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Return True if the action is available, None if not now, False if its key has another meaning now."""
-        asked = self.ACTIONS_BY_COMMAND.get((action, parameters))
-        if asked is None:
+        entry = self.ACTIONS_BY_COMMAND.get((action, parameters))
+        if entry is None:
             return super().check_action(action, parameters)
-        if asked.id in ("retry", "revive") and (asked.id == "retry") != (self.state.phase is Phase.OFFLINE):
+        if entry.id in ("retry", "revive") and (entry.id == "retry") != (self.state.phase is Phase.OFFLINE):
             return False
-        return True if self.why_unavailable(asked.id) is None else None
+        return True if self.why_unavailable(entry.id) is None else None
 
     def why_unavailable(self, action: str) -> str | None:
         return why_unavailable(action, self.key_context())
@@ -269,11 +269,11 @@ class ConfmanApp(
         if await super().run_action(action, default_namespace, namespaces):
             return True
         _, name, parameters = textual_actions.parse(action) if isinstance(action, str) else action
-        asked = self.ACTIONS_BY_COMMAND.get((name, parameters))
+        entry = self.ACTIONS_BY_COMMAND.get((name, parameters))
         by_key = default_namespace is self
-        if asked is None or (by_key and self.check_action(name, parameters) is False):
+        if entry is None or (by_key and self.check_action(name, parameters) is False):
             return False
-        reason = self.why_unavailable(asked.id)
+        reason = self.why_unavailable(entry.id)
         if reason is not None:
             self.toast(reason, "warning")
         return True

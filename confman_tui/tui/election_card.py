@@ -84,8 +84,8 @@ def step_lines(
         word, glyph = awaited_step(election)
         parts.append((f"{glyph} ", f"{word} …", word))
     pieces = [
-        Content.assemble((glyph, look.good if word == _LAST_STEP else look.band), (words, look.text))
-        for glyph, words, word in parts
+        Content.assemble((glyph, look.good if word == _LAST_STEP else look.band), (wording, look.text))
+        for glyph, wording, word in parts
     ]
     if last[0]:
         pieces.append(Content.assemble(last))
@@ -132,14 +132,14 @@ def text(election: Election, names: Mapping[str, str], *, ongoing: bool = False)
     if election.cause is ElectionCause.SPURIOUS:
         head = f"spurious election, {name_of(election.old_leader, names)}"
     head += f" {outcome(election, names, ongoing=ongoing)}"
-    words = [head, *([gap] if (gap := downtime_and_stall_text(election)) else []), *([steps] if steps else [])]
-    line = ": ".join([words[0], ", ".join(words[1:])]) if len(words) > 1 else words[0]
+    wording = [head, *([gap] if (gap := downtime_and_stall_text(election)) else []), *([steps] if steps else [])]
+    line = ": ".join([wording[0], ", ".join(wording[1:])]) if len(wording) > 1 else wording[0]
     return clean("; ".join([line, *([why] if (why := _evidence_text(election, names)) else [])]))
 
 
 def _evidence_text(election: Election, names: Mapping[str, str]) -> str:
-    stuck = stalled_writes_text(election, lambda node: name_of(node, names)) if election.stuck_writes else ""
-    return "; ".join(filter(None, ("" if election.fault is not None else election.evidence, stuck)))
+    stalled = stalled_writes_text(election, lambda node: name_of(node, names)) if election.stuck_writes else ""
+    return "; ".join(filter(None, ("" if election.fault is not None else election.evidence, stalled)))
 
 
 def card(
@@ -158,8 +158,8 @@ def card(
     if now is not None and election.first_write_s is None:
         gap = f"for {numbers.short_seconds(now - election.origin)}"
     before = head or Content("")
-    words = clean(f"{cause(election, names)} {outcome(election, names, ongoing=ongoing)}")
-    first, *others = wrap(words, width - before.cell_length, 2) or [""]
+    wording = clean(f"{cause(election, names)} {outcome(election, names, ongoing=ongoing)}")
+    first, *others = wrap(wording, width - before.cell_length, 2) or [""]
     lines = [before + Content.assemble((first, look.strong))]
     lines += [Content.assemble(" " * before.cell_length, (part, look.strong)) for part in others]
     loud = f"bold {look.alarm if election.without_writes_s is not None or ongoing else look.text}"
@@ -197,8 +197,8 @@ def one_line(
     head = clean(f"{cause(election, names)} {outcome(election, names, ongoing=ongoing)}").ljust(36)
     room = width - len(clock) - len(head) - 6
     cells = min(max(room - _STEPS_WIDTH, 8), MAX_BAR_WIDTH)
-    words = step_lines(election, room - cells, look, ongoing=ongoing)
-    tail = words[0] if words else Content("")
+    wording = step_lines(election, room - cells, look, ongoing=ongoing)
+    tail = wording[0] if wording else Content("")
     shown = bar(election, cells, look, full_bar_s=full_bar_s, now=now)
     shown = shown.pad_right(cells - shown.cell_length)
     line = Content.assemble((f"{clock}  ", look.dim), (f"{head}  ", look.strong)) + shown + Content("  ") + tail

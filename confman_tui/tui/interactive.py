@@ -63,14 +63,14 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
             ends_after_s=settings.watch_s,
         ),
     )
-    restore, screen_is_gone = _terminal_restorer(), False
+    restore, tui_closed = _terminal_restorer(), False
 
     def in_haste() -> None:
         session.abandon(ABANDON_S / 2)
         restore()
 
     def on_first(name: str) -> None:
-        if app.closing_since is not None or screen_is_gone:  # the user has already quit
+        if app.closing_since is not None or tui_closed:  # the user has already quit
             signals.schedule_forced_exit(in_haste)
             app.request_quit_now(errors.EXIT_INTERRUPTED)
             return
@@ -81,7 +81,7 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
         try:
             run_and_report(app)
         finally:
-            screen_is_gone = True
+            tui_closed = True
             session.quit()
             ended = session.join(SHORT_JOIN_S if app.quit_without_waiting else JOIN_S)
             if not ended:

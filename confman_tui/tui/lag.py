@@ -12,7 +12,7 @@ class LagMeter:
     INTERVAL_S = 0.2
 
     def __init__(self) -> None:
-        self._late: deque[float] = deque(maxlen=5)
+        self._lags_s: deque[float] = deque(maxlen=5)
         self._handle: asyncio.TimerHandle | None = None
 
     def start(self) -> None:
@@ -23,7 +23,7 @@ class LagMeter:
     def _fire(self, due: float) -> None:
         loop = asyncio.get_running_loop()
         now = loop.time()
-        self._late.append(max(0.0, now - due))
+        self._lags_s.append(max(0.0, now - due))
         following = now + self.INTERVAL_S
         self._handle = loop.call_at(following, self._fire, following)
 
@@ -33,4 +33,4 @@ class LagMeter:
 
     def worst(self) -> float:
         """Return the greatest lag of the last second, in seconds."""
-        return max(self._late, default=0.0)
+        return max(self._lags_s, default=0.0)

@@ -51,7 +51,7 @@ class Mailbox:
         """``post`` sends a message to the app from any thread, and raises RuntimeError once the app has ended."""
         self._post = post
         self._lock = threading.Lock()
-        self._history: deque[Event] = deque()
+        self._queue: deque[Event] = deque()
         self._cluster: ClusterChanged | None = None
         self._progress: ProgressMade | None = None
         self._woken = False
@@ -61,16 +61,16 @@ class Mailbox:
         with self._lock:
             urgent = True
             if isinstance(event, ClusterChanged):
-                self._keep_changed_view(event)
+                self._store_view(event)
                 urgent = event.news
             elif isinstance(event, ProgressMade):
                 self._progress = event
                 urgent = False
             else:
                 if self._progress is not None:
-                    self._history.append(self._progress)
+                    self._queue.append(self._progress)
                     self._progress = None
-                self._history.append(event)
+                self._queue.append(event)
                 urgent = not isinstance(event, WritesAcknowledged | GeneratorWatched | ThresholdsChanged)
                 urgent = event.news if isinstance(event, HealthChanged) else urgent
             wake = urgent and not self._woken
@@ -79,19 +79,19 @@ class Mailbox:
             with suppress(RuntimeError):
                 self._post(EventsArrived())
 
-    def _keep_changed_view(self, event: ClusterChanged) -> None:
+    def _store_view(self, event: ClusterChanged) -> None:
         """Store the view, queueing the previous one if this has news: else the timeline would miss a 20 ms state."""
-        held = self._cluster
-        if held is not None and event.news:
-            self._history.append(held)
-        elif held is not None and held.news:
+        previous = self._cluster
+        if previous is not None and event.news:
+            self._queue.append(previous)
+        elif previous is not None and previous.news:
             event = replace(event, news=True)
         self._cluster = event
 
     def take(self) -> list[Event]:
         with self._lock:
-            events: list[Event] = list(self._history)
-            self._history.clear()
+            events: list[Event] = list(self._queue)
+            self._queue.clear()
             if self._cluster is not None:
                 events.append(self._cluster)
                 self._cluster = None

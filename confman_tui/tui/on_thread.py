@@ -8,15 +8,15 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import TypeVar
 
-Done = TypeVar("Done")
+T = TypeVar("Done")
 
 
-async def on_thread(work: Callable[[], Done], name: str) -> Done:
+async def on_thread(work: Callable[[], T], name: str) -> T:
     """Await ``work`` on a new thread. Unlike `asyncio.to_thread`, the thread does not delay the program's exit."""
     loop = asyncio.get_running_loop()
-    done: asyncio.Future[Done] = loop.create_future()
+    done: asyncio.Future[T] = loop.create_future()
 
-    def give(value: Done) -> None:
+    def give(value: T) -> None:
         if not done.cancelled():
             done.set_result(value)
 

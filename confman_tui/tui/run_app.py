@@ -30,16 +30,16 @@ def run_and_report(app: ConfmanApp) -> None:
     app.run()
     if app.crash is not None:
         app.session.quit()
-        words = clean(f"{type(app.crash).__name__}: {app.crash}", 400)
+        reason = clean(f"{type(app.crash).__name__}: {app.crash}", 400)
         for line in traceback.format_exception(app.crash):
             sys.stderr.write("".join(f"{_clean_keeping_indent(part)}\n" for part in line.splitlines()))
-        sys.stderr.write(f"confman-tui: internal error in the TUI: {words}\n")
-        app.state.exit_reasons.add(EXIT_CRASH, words, printed=True)
+        sys.stderr.write(f"confman-tui: internal error in the TUI: {reason}\n")
+        app.state.exit_reasons.add(EXIT_CRASH, reason, printed=True)
         return
     if not app.state.replayed and (summary := app.summary()):
         try_print(summary)
-    if said := app.exit_message():
-        try_print(f"confman-tui: {said}")
+    if message := app.exit_message():
+        try_print(f"confman-tui: {message}")
     if app.skipped_cleanup:
         sys.stderr.write(f"confman-tui: left at once; {clean(app.skipped_cleanup, 1000)}\n")
 

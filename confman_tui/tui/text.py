@@ -25,11 +25,11 @@ _SPACES = {"\n", "\r", "\t", "\v", "\f", "\u2028", "\u2029", "\u0085"}
 def clean(text: str, limit: int = MAX_CHARACTERS) -> str:
     """Return ``text`` as one printable line: whitespace becomes spaces, C0 controls symbols (␛), other controls and
     lone surrogates U+FFFD. Zero-width marks are dropped, since terminal and layout disagree on their width."""
-    return _cleaned(text[: limit * 2], limit)
+    return _clean_cached(text[: limit * 2], limit)
 
 
 @lru_cache(maxsize=512)
-def _cleaned(text: str, limit: int) -> str:
+def _clean_cached(text: str, limit: int) -> str:
     """Do the work of `clean`; cached, because the same few texts are shown each second."""
     shown: list[str] = []
     for character in unicodedata.normalize("NFC", text):
@@ -59,14 +59,14 @@ def fit(text: str, width: int) -> str:
         return text
     if width <= 1:
         return ELLIPSIS[:width]
-    kept = ""
+    shown = ""
     for word in _BETWEEN_WORDS.split(text):
-        candidate = f"{kept} {word}" if kept else word
+        candidate = f"{shown} {word}" if shown else word
         if cell_len(candidate) + 2 > width:
             break
-        kept = candidate
-    if kept:
-        return f"{kept} {ELLIPSIS}"
+        shown = candidate
+    if shown:
+        return f"{shown} {ELLIPSIS}"
     return set_cell_size(text, width - 1).rstrip() + ELLIPSIS
 
 

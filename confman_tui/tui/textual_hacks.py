@@ -118,7 +118,7 @@ class DirectCellsWidget(Widget):
         """Render one line of text in this widget's styles, without a line break. Textual 8.2 resolves theme colours
         only in the private `Widget._get_style`, and its own text layout is slow."""
         parse = self._get_style if _partial_updates_possible() else self._parse_style_publicly
-        return [Segment(text, _rich(base + style)) for text, style in content.render(base, "", parse)]
+        return [Segment(text, _rich_style(base + style)) for text, style in content.render(base, "", parse)]
 
     def _parse_style_publicly(self, style: str | VisualStyle) -> VisualStyle:
         return parse_style(style, self.app.theme_variables) if isinstance(style, str) else style
@@ -139,7 +139,7 @@ class DirectCellsWidget(Widget):
 
 
 @lru_cache(maxsize=4096)
-def _rich(style: VisualStyle) -> Style:
+def _rich_style(style: VisualStyle) -> Style:
     return style.rich_style
 
 
@@ -213,7 +213,7 @@ class _VisibleWidget:
         self._region = region
 
     @cached_property
-    def _content(self) -> Region:
+    def _direct_region(self) -> Region:
         return (
             self._region.shrink(self._widget.styles.gutter) if isinstance(self._widget, DirectCellsWidget) else Region()
         )
@@ -223,18 +223,18 @@ class _VisibleWidget:
         return self._widget.get_line_filters(), self._widget.visual_style.background or BLACK
 
     def cells(self, y: int, left: int, right: int) -> list[Segment]:
-        own = self._content
+        own = self._direct_region
         if not (own.y <= y < own.bottom and own.x <= left and right <= own.right):
             x, top = self._region.offset
             return list(self._widget.render_lines(Region(left - x, y - top, right - left, 1))[0])
-        cells = _cut(self._widget.render_line(y - own.y), left - own.x, right - own.x)
+        cells = _crop_segments(self._widget.render_line(y - own.y), left - own.x, right - own.x)
         filters, background = self._filters_and_background
         for each in filters:
             cells = each.apply(cells, background)
         return cells
 
 
-def _cut(line: Iterable[Segment], begin: int, end: int) -> list[Segment]:
+def _crop_segments(line: Iterable[Segment], begin: int, end: int) -> list[Segment]:
     """Return the cells between two columns. `Strip.crop` would cache results that are never reused."""
     cells = []
     at = 0
@@ -266,7 +266,7 @@ class _HangupSafeFile(io.TextIOBase):
 
     def __init__(self, file: TextIO, gone: Callable[[], None]) -> None:
         self._file = file
-        self._gone: Callable[[], None] | None = gone
+        self._on_hangup: Callable[[], None] | None = gone
 
     def write(self, text: str) -> int:
         self._try(lambda: self._file.write(text))
@@ -276,12 +276,12 @@ class _HangupSafeFile(io.TextIOBase):
         self._try(self._file.flush)
 
     def _try(self, work: Callable[[], object]) -> None:
-        if self._gone is None:
+        if self._on_hangup is None:
             return
         try:
             work()
         except (OSError, ValueError):
-            gone, self._gone = self._gone, None
+            gone, self._on_hangup = self._on_hangup, None
             gone()
 
     def fileno(self) -> int:
@@ -299,15 +299,15 @@ class PasteTimeoutParser(XTermParser):
 
     def __init__(self, debug: bool = False) -> None:
         super().__init__(debug)
-        self._last = ""
+        self._input_tail = ""
         self._last_input_at = 0.0
         self._pasting = False
 
     def feed(self, data: str) -> Iterable[Message]:
         self._last_input_at = time.monotonic()
-        self._last = self._last[-len(BRACKETED_PASTE_END) :] + data
-        if (place := max(map(self._last.rfind, (BRACKETED_PASTE_START, BRACKETED_PASTE_END)))) >= 0:
-            self._pasting = self._last.startswith(BRACKETED_PASTE_START, place)
+        self._input_tail = self._input_tail[-len(BRACKETED_PASTE_END) :] + data
+        if (place := max(map(self._input_tail.rfind, (BRACKETED_PASTE_START, BRACKETED_PASTE_END)))) >= 0:
+            self._pasting = self._input_tail.startswith(BRACKETED_PASTE_START, place)
         return super().feed(data)
 
     def tick(self) -> Iterable[Message]:
@@ -323,8 +323,8 @@ class HangupSafeDriver(LinuxDriver):
 
     def __init__(self, app: App[Any], **options: Any) -> None:
         super().__init__(app, **options)
-        self._leave = partial(getattr(app, "request_quit", app.exit), EXIT_INTERRUPTED)
-        self._file = cast(Any, _HangupSafeFile(sys.__stderr__ or sys.stderr, lambda: self._leave()))
+        self._request_quit = partial(getattr(app, "request_quit", app.exit), EXIT_INTERRUPTED)
+        self._file = cast(Any, _HangupSafeFile(sys.__stderr__ or sys.stderr, lambda: self._request_quit()))
 
     def _sigcont_application(self, *_: object) -> None:
         # not within the signal's handler, which may have interrupted a writing
@@ -348,4 +348,4 @@ class HangupSafeDriver(LinuxDriver):
         try:
             super().run_input_thread()
         except OSError:
-            self._leave()
+            self._request_quit()

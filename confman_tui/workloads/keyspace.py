@@ -45,7 +45,7 @@ class KeySpace:
         )
 
 
-def weighted(choices: Sequence[_T], weights: Iterable[float]) -> Callable[[], _T]:
+def weighted_chooser(choices: Sequence[_T], weights: Iterable[float]) -> Callable[[], _T]:
     """Return a function that draws one of the choices by weight, in logarithmic time."""
     bounds = array("d", accumulate(weights))
     total, last = bounds[-1], len(bounds) - 1
@@ -55,5 +55,5 @@ def weighted(choices: Sequence[_T], weights: Iterable[float]) -> Callable[[], _T
 def key_chooser(count: int, distribution: Distribution) -> Callable[[], int]:
     """Return a function that draws a key's number. With a Zipfian distribution, key 0 is the most popular."""
     if distribution is Distribution.ZIPFIAN:
-        return weighted(range(count), (rank**-ZIPF_EXPONENT for rank in range(1, count + 1)))
+        return weighted_chooser(range(count), (rank**-ZIPF_EXPONENT for rank in range(1, count + 1)))
     return lambda: int(random.random() * count)

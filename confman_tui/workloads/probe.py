@@ -89,10 +89,10 @@ class WriteProbe:
         self._sent = 0
         self._in_flight: dict[asyncio.Task[None], str] = {}
         self._hanging_gap_s = hanging_gap_s
-        self._latest: dict[str, tuple[asyncio.Task[None], float]] = {}
+        self._last_write_by_node: dict[str, tuple[asyncio.Task[None], float]] = {}
         """By node: the last write, and when it was sent."""
         self._turn = -1
-        self._loop: asyncio.Task[None] | None = None
+        self._task: asyncio.Task[None] | None = None
 
     @property
     def in_flight(self) -> int:
@@ -122,13 +122,13 @@ class WriteProbe:
             self._interval_changed.set()
 
     def start(self) -> None:
-        if self._loop is None:
-            self._loop = asyncio.get_running_loop().create_task(self._run(), name="write-probe")
-            self._loop.add_done_callback(self._on_task_done)
+        if self._task is None:
+            self._task = asyncio.get_running_loop().create_task(self._run(), name="write-probe")
+            self._task.add_done_callback(self._on_task_done)
 
     async def stop(self) -> None:
         """Stop probing, and wait at most 3 s for the writes in flight."""
-        loop, self._loop = self._loop, None
+        loop, self._task = self._task, None
         if loop is not None:
             loop.cancel()
             await asyncio.wait({loop})
@@ -157,7 +157,7 @@ class WriteProbe:
                 continue
             hanging = {
                 node
-                for node, (task, sent) in self._latest.items()
+                for node, (task, sent) in self._last_write_by_node.items()
                 if not task.done() and at - sent < self._hanging_gap_s
             }
             nodes = [node for node in self._live_nodes() if node not in hanging]
@@ -170,7 +170,7 @@ class WriteProbe:
     def write_now(self, node: str) -> None:
         """Write to a new leader at once: users may be stalled on the old one, and its turn may be two intervals
         away."""
-        if self._loop is not None and self._probe_s and len(self._in_flight) < self._max_in_flight:
+        if self._task is not None and self._probe_s and len(self._in_flight) < self._max_in_flight:
             self._send(node, self._clock())
 
     def _send(self, node: str, at: float) -> None:
@@ -179,7 +179,7 @@ class WriteProbe:
         task = asyncio.get_running_loop().create_task(self._attempt(node, self._sent, at))
         self._sent += 1
         self._in_flight[task] = node
-        self._latest[node] = task, at
+        self._last_write_by_node[node] = task, at
         task.add_done_callback(self._on_task_done)
 
     def _next_node(self, nodes: Sequence[str]) -> str:

@@ -58,12 +58,12 @@ class ClusterUnderTest:
                         return node
             return None
 
-        return wait_for(lambda: self._do(leads), "a leader", 60.0)
+        return wait_for(lambda: self._run_task(leads), "a leader", 60.0)
 
     def entries(self) -> int:
         """How many entries the cluster holds, as its leader counts them."""
         leader = self.leader()
-        return self._do(lambda client: client.count_entries(leader))
+        return self._run_task(lambda client: client.count_entries(leader))
 
     def probe_writes(self, connection: http.client.HTTPConnection) -> int:
         """Writes that the namespace of probes has seen and still holds: entries and their versions, as a node that
@@ -88,7 +88,7 @@ class ClusterUnderTest:
             for name, key in (*keys, (PROBE_NAMESPACE, "probe")):
                 await client.put_entry(leader, name, key, seeded_value(name, key, SIZE))
 
-        self._do(write)
+        self._run_task(write)
         return keys
 
     def clean(self) -> None:
@@ -102,9 +102,9 @@ class ClusterUnderTest:
                 for entry in await client.list_entries(leader, name):
                     await client.delete_entry(leader, name, entry.key)
 
-        self._do(remove)
+        self._run_task(remove)
 
-    def _do(self, work: Callable[[ClusterClient], Awaitable[_T]]) -> _T:
+    def _run_task(self, work: Callable[[ClusterClient], Awaitable[_T]]) -> _T:
         async def whole() -> _T:
             secret = "" if self.system == ETCD.facts.name else self.key
             async with ClusterClient(secret, nodes=self.nodes, timeout_s=30.0, access=Access(self.system)) as client:

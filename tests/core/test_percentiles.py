@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.core.percentiles import is_greatest, nearest_rank, nearest_ranks, percentile
+from confman_tui.core.percentiles import nearest_rank, nearest_ranks, percentile, percentile_is_max
 
 percents = st.sampled_from([0.0, 50.0, 90.0, 95.0, 99.0, 99.9, 99.99, 100.0]) | st.integers(0, 10**6).map(
     lambda parts: parts / 10_000
@@ -38,7 +38,7 @@ def test_a_percentile_is_the_smallest_value_that_enough_values_do_not_exceed(val
 
 @given(st.integers(1, 60))
 def test_fewer_than_twenty_values_have_no_95th_percentile_of_their_own(count):
-    assert is_greatest(95, count) is (count < 20)
+    assert percentile_is_max(95, count) is (count < 20)
     assert (percentile(range(count), 95) == count - 1) is (count < 20)
 
 

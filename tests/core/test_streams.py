@@ -72,7 +72,7 @@ def test_each_glyph_has_a_substitute():
     files = set(Path(signs.__file__).parents[1].rglob("*.py")) - {Path(signs.__file__)}
     texts = "".join(file.read_text(encoding="utf-8") for file in files)
     strange = {sign for sign in texts if not sign.isascii() and not unicodedata.category(sign).startswith("M")}
-    assert {sign for sign in strange if signs.in_ascii(sign) == "?"} <= set("❌✅"), "those are for Markdown only"
+    assert {sign for sign in strange if signs.to_ascii(sign) == "?"} <= set("❌✅"), "those are for Markdown only"
     shown = "".join(strange | {chr(0x2800 + dots) for dots in range(256)}).translate(signs.CONSOLE)
     assert not set(shown) & set("★▂▃▅▆▇⠤⣿"), "a console's font lacks them"
 

@@ -13,7 +13,7 @@ from pysyncobj.config import SERIALIZER_STATE
 from confman_tui.demo.storage.disk import DamagedError
 from confman_tui.demo.storage.journal import NodeJournal, RaftEntry
 from confman_tui.demo.storage.journal_file import encode_record
-from confman_tui.demo.storage.snapshot import SLICE_CHARACTERS, SLICE_ROWS, LastEntries, Snapshots, slices
+from confman_tui.demo.storage.snapshot import SLICE_CHARACTERS, SLICE_ROWS, LastEntries, Snapshots, row_slices
 from confman_tui.demo.storage.startup import align_journal
 from confman_tui.demo.storage.store import Store
 from tests.support.demo_snapshots import command, write_snapshot, written
@@ -197,10 +197,10 @@ def test_snapshot_slices_are_bounded():
     store = Store()
     for number in range(12):
         store._COMMANDS["put_entry"](store, "n", f"k{number}", "v" * (SLICE_CHARACTERS // 3), "string", "t", "me")
-    parts = list(slices(store.rows()[1]))
+    parts = list(row_slices(store.rows()[1]))
     assert [row[1] for rows in parts for row in rows] == [f"k{number}" for number in range(12)]
     assert max(map(len, parts)) == 4, "up to the value that reaches the limit"
-    assert [len(rows) for rows in slices(filled(SLICE_ROWS + 1).rows()[1])] == [SLICE_ROWS, 1]
+    assert [len(rows) for rows in row_slices(filled(SLICE_ROWS + 1).rows()[1])] == [SLICE_ROWS, 1]
 
 
 async def test_writes_meanwhile_are_not_in_the_snapshot(tmp_path):

@@ -17,7 +17,7 @@ import pytest
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.demo.processes import data_folder
 from confman_tui.demo.processes.etcd import EtcdCluster
-from confman_tui.demo.processes.ports import choose
+from confman_tui.demo.processes.ports import choose_ports
 from confman_tui.demo.processes.supervisor import DemoCluster
 from confman_tui.faults.control import FaultRefusedError
 from tests.support.demo_client import ask, wait_agreed
@@ -135,12 +135,12 @@ def test_free_ports_take_the_place_of_usual_ones_that_are_taken(monkeypatch):
     with socket.create_server(("127.0.0.1", 0)) as other:
         taken = other.getsockname()[1]
         monkeypatch.setattr("confman_tui.demo.processes.ports.FIRST_PORT", taken)
-        (port,) = choose(1, None)
+        (port,) = choose_ports(1, None)
         assert port != taken
-    assert choose(1, None) == (taken,)
+    assert choose_ports(1, None) == (taken,)
     monkeypatch.undo()
     monkeypatch.setattr("confman_tui.demo.processes.ports.check_free", lambda port: None)
-    assert choose(3, None) == (6100, 6200, 6300)
+    assert choose_ports(3, None) == (6100, 6200, 6300)
 
 
 def test_a_taken_port_is_one_clear_sentence(tmp_path):

@@ -9,7 +9,7 @@ import psutil
 import pytest
 
 from confman_tui.demo.processes.etcd_links import EtcdLinks
-from confman_tui.demo.processes.relay import MAX_HELD_BYTES
+from confman_tui.demo.processes.relay import MAX_BUFFERED_BYTES
 from confman_tui.faults.control import FaultRefusedError
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -92,12 +92,12 @@ def test_a_sender_is_stopped_at_the_limit_and_loses_nothing(network):
     links, connect = network
     a, b = connect(A, B)
     links.cut(A, [B])
-    data, sent = memoryview(os.urandom(4 * MAX_HELD_BYTES)), 0
+    data, sent = memoryview(os.urandom(4 * MAX_BUFFERED_BYTES)), 0
     a.settimeout(0.5)
     with contextlib.suppress(TimeoutError):
         while sent < len(data):
             sent += a.send(data[sent:])
-    assert sent < 2 * MAX_HELD_BYTES
+    assert sent < 2 * MAX_BUFFERED_BYTES
     links.heal(A)
     a.close()
     with b.makefile("rb") as stream:

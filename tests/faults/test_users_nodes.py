@@ -11,7 +11,7 @@ import pytest
 
 from confman_tui.faults import external_nodes, local_process
 from confman_tui.faults.control import FaultRefusedError, NodeControl
-from confman_tui.faults.external_nodes import PREPARED_S, ExternalNodes
+from confman_tui.faults.external_nodes import LOOKUP_VALID_S, ExternalNodes
 from confman_tui.faults.local_process import Listener, find_listener, format_command
 from confman_tui.settings.fault_kinds import FaultKind
 from confman_tui.settings.fault_means import FAULT_CMD_KINDS as COMMANDED_KINDS
@@ -65,7 +65,7 @@ def test_a_prepared_fault_needs_no_search(control, monkeypatch):
         return find_listener(node)
 
     monkeypatch.setattr(external_nodes, "find_listener", search)
-    times = iter([100.0, 100.0 + PREPARED_S, 200.0, 200.1 + PREPARED_S, 300.0])
+    times = iter([100.0, 100.0 + LOOKUP_VALID_S, 200.0, 200.1 + LOOKUP_VALID_S, 300.0])
     monkeypatch.setattr(external_nodes, "monotonic", lambda: next(times))
     with listener() as (node, process):
         for searches in (1, 3):

@@ -21,7 +21,7 @@ def test_a_member_is_checked_every_five_seconds_unless_it_fails(signs, status, s
         checker = MemberChecker(signs, transport, lambda: now, 0.39)
         for _ in range(240):
             polls.append(checker.attach(Poll(URLS[0], now, now, PollKind.ANSWER, ready=True)))
-            checker.start_if_due(polls[-1], replace(view_of("Lff"), at=now), alert=False)
+            checker.start_if_due(polls[-1], replace(view_of("Lff"), at=now), fast=False)
             await asyncio.gather(*asyncio.all_tasks() - {asyncio.current_task()})
             now += 0.25
         return polls

@@ -28,7 +28,7 @@ async def test_a_redirect_to_the_name_that_the_leader_calls_itself_is_followed()
                 None,
                 {"http://leader.internal:8080": leader.url},
             )
-            await registers.start("run", registers._options.nodes, alert=True)
+            await registers.start("run", registers._options.nodes, fast=True)
             async with asyncio.timeout(DEADLINE_S):
                 while (await ended.get()).operation.kind is not Kind.REGISTER_WRITE:
                     pass

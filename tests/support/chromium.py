@@ -137,15 +137,17 @@ class Chromium:
 
     def requests(self) -> list[str]:
         """The address of each request that left the page."""
-        return [event["params"]["request"]["url"] for event in self._of("Network.requestWillBeSent")]
+        return [event["params"]["request"]["url"] for event in self._selection("Network.requestWillBeSent")]
 
     def complaints(self) -> list[str]:
         """Errors and messages of the console, and exceptions."""
-        texts = [event["params"]["entry"]["text"] for event in self._of("Log.entryAdded")]
-        texts += [str(event["params"]["args"]) for event in self._of("Runtime.consoleAPICalled")]
-        return texts + [str(event["params"]["exceptionDetails"]) for event in self._of("Runtime.exceptionThrown")]
+        texts = [event["params"]["entry"]["text"] for event in self._selection("Log.entryAdded")]
+        texts += [str(event["params"]["args"]) for event in self._selection("Runtime.consoleAPICalled")]
+        return texts + [
+            str(event["params"]["exceptionDetails"]) for event in self._selection("Runtime.exceptionThrown")
+        ]
 
-    def _of(self, method: str) -> list[dict[str, Any]]:
+    def _selection(self, method: str) -> list[dict[str, Any]]:
         return [one for one in self.events if one["method"] == method and one.get("sessionId") == self.session]
 
 

@@ -47,31 +47,31 @@ class RealCluster:
 
     def start(self) -> None:
         """Start it with empty data."""
-        self._do("start", "fresh")
+        self._run_task("start", "fresh")
         self.wait_agreed()
 
     def stop(self) -> None:
         """End the nodes."""
-        self._do("stop")
+        self._run_task("stop")
 
     def pause(self, url: str) -> None:
         """SIGSTOP."""
         self._paused.add(url)
-        self._do("pause", _number(url))
+        self._run_task("pause", _number(url))
 
     def resume(self, url: str) -> None:
         """SIGCONT."""
-        self._do("resume", _number(url))
+        self._run_task("resume", _number(url))
         self._paused.discard(url)
 
     def kill(self, url: str) -> None:
         """SIGKILL."""
         self._killed.add(url)
-        self._do("kill", _number(url))
+        self._run_task("kill", _number(url))
 
     def restart(self, url: str) -> None:
         """Start a killed node again."""
-        self._do("start1", _number(url))
+        self._run_task("start1", _number(url))
         self._killed.discard(url)
 
     def mend(self) -> None:
@@ -82,7 +82,7 @@ class RealCluster:
             self.restart(url)
         self.wait_agreed()
 
-    def _do(self, *words: str) -> None:
+    def _run_task(self, *words: str) -> None:
         # into a file: nodes inherit what the program writes to, and a pipe would not end before they do
         with tempfile.TemporaryFile("w+") as said:
             ended = subprocess.run(

@@ -64,7 +64,7 @@ def test_a_line_is_cut_as_textual_cuts_it(texts, data):
     begin = data.draw(st.integers(0, line.cell_length))
     end = data.draw(st.integers(begin, line.cell_length))
     assume(begin < end)
-    cut = Strip(textual_hacks._cut(line, begin, end))
+    cut = Strip(textual_hacks._crop_segments(line, begin, end))
     assert cut.simplify() == line.crop(begin, end).simplify()
 
 

@@ -16,7 +16,7 @@ from confman_tui.core.clock import now
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.linearizability import Search
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.register import RegisterPace, apply, history_of, reader_name
+from confman_tui.history.register import RegisterPace, apply, reader_name, register_history
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import ObserverOptions
@@ -173,7 +173,7 @@ async def test_over_thirty_pauses_of_leaders_each_verdict_is_that_of_trying_ever
                 writes = [write for write in watched.writes if write.key == key]
                 reads = [read for read in watched.reads if read.key == key]
                 for seen in (reads, with_an_older_value(reads, Random(pause))):
-                    history = history_of([*writes, *seen])
+                    history = register_history([*writes, *seen])
                     # On a busy machine requests may overlap so much that there are too many orders to try.
                     with contextlib.suppress(TooManyOrders):
                         verdicts.append(fits_in_some_order(history, 0, apply))

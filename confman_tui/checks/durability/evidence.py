@@ -17,7 +17,7 @@ _MAX_PERIODS = 9
 
 
 @dataclass(slots=True, order=True)
-class _Period:
+class _ViolationPeriod:
     first: float
     last: float
     breach: Breach
@@ -29,11 +29,11 @@ class Violations:
     """Counts durability violations by second and node, so that millions of them take little memory."""
 
     def __init__(self) -> None:
-        self._seconds: dict[tuple[Breach, str, int], _Period] = {}
+        self._seconds: dict[tuple[Breach, str, int], _ViolationPeriod] = {}
 
     def add(self, breach: Breach, write: Operation) -> None:
         at = write.end
-        second = self._seconds.setdefault((breach, write.node, int(at)), _Period(at, at, breach, write.node))
+        second = self._seconds.setdefault((breach, write.node, int(at)), _ViolationPeriod(at, at, breach, write.node))
         second.first, second.last, second.count = min(second.first, at), max(second.last, at), second.count + 1
 
     def evidence(self, history: RunHistory) -> Evidence:
@@ -51,17 +51,17 @@ class Violations:
         ordered = tuple(sorted(dict.fromkeys(bars), key=lambda bar: bar.start))
         return Evidence(tuple(notes), ordered, history.started) if periods else Evidence()
 
-    def _periods(self) -> list[_Period]:
-        periods: list[_Period] = []
+    def _periods(self) -> list[_ViolationPeriod]:
+        periods: list[_ViolationPeriod] = []
         for (breach, node, _), second in sorted(self._seconds.items()):
             last = periods[-1] if periods else None
             if last is None or (last.breach, last.node) != (breach, node) or second.first - last.last > _PERIOD_GAP_S:
-                periods.append(last := _Period(second.first, second.last, breach, node))
+                periods.append(last := _ViolationPeriod(second.first, second.last, breach, node))
             last.last, last.count = second.last, last.count + second.count
         return sorted(periods)
 
 
-def _nearest_cause(period: _Period, history: RunHistory) -> Bar | None:
+def _nearest_cause(period: _ViolationPeriod, history: RunHistory) -> Bar | None:
     """Return the fault closest to the period's end or, in a run without faults, the closest loss of a leader."""
     causes = []
     for place, fault in enumerate(history.faults):
@@ -72,7 +72,7 @@ def _nearest_cause(period: _Period, history: RunHistory) -> Bar | None:
     return min(causes, key=lambda bar: max(bar.start - period.last, period.last - bar.end, 0.0), default=None)
 
 
-def _timing_text(period: _Period, cause: Bar | None) -> str:
+def _timing_text(period: _ViolationPeriod, cause: Bar | None) -> str:
     if cause is None:
         return "no fault was injected and no election seen"
     gap_s = cause.start - period.last

@@ -92,10 +92,10 @@ class RefusedWrites:
     ) -> None:
         await asyncio.gather(*(reader.read(work, node, work.expectations) for node in reader.nodes))
         async for key, expected in cooperatively(work.expectations.items()):
-            shown = {node: expected.classify(digest) for node, digest in work.digests_of(key, work.seen).items()}
+            states = {node: expected.classify(digest) for node, digest in work.digests_of(key, work.seen).items()}
             name = f"{work.namespace}/{key}"
-            if KeyState.PHANTOM in shown.values() and name not in self._known_phantoms:
+            if KeyState.PHANTOM in states.values() and name not in self._known_phantoms:
                 self._known_phantoms.add(name)
-                broken = broken_key(work.namespace, key, Breach.LATE_PHANTOM, configured, shown)
+                broken = broken_key(work.namespace, key, Breach.LATE_PHANTOM, configured, states)
                 reading.found.setdefault(expected.write.node, []).append(broken)
-            reading.read += bool(shown) and all(node in shown for node in reader.nodes)
+            reading.read += bool(states) and all(node in states for node in reader.nodes)

@@ -45,9 +45,9 @@ def verify_again(log: OperationLog, recorded: Verification, violations: Violatio
     that could not be read, and phantoms that appeared after the run was saved."""
     counts = VerificationCounts([""] * recorded.nodes, violations=violations)
     for wanted, reads in read_back_keys(log):
-        shown = {node: wanted.classify(read.value) for read in reads for node in read.node.split()}
+        states = {node: wanted.classify(read.value) for read in reads for node in read.node.split()}
         behind = [node for read in reads if read.revision & BEHIND for node in read.node.split()]
-        counts.count(reads[0].namespace, reads[0].key, wanted, shown, behind, healed=bool(reads[0].revision & HEALED))
+        counts.count(reads[0].namespace, reads[0].key, wanted, states, behind, healed=bool(reads[0].revision & HEALED))
     counts.phantom += recorded.late
     unread = recorded.unread + max(0, recorded.checked - counts.checked)
     return replace(counts.apply_to(recorded, log.outcomes()), unread=unread, broken=recorded.broken)

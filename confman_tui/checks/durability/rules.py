@@ -136,9 +136,9 @@ def broken_key(
 ) -> BrokenKey:
     holds = {}
     for node in configured:
-        words = _STATE_TEXT[node_states[node]] if node in node_states else "not read"
+        text = _STATE_TEXT[node_states[node]] if node in node_states else "not read"
         late = node in node_states and node in behind and node_states[node] is not KeyState.GOOD
-        holds[node] = words + " (not caught up)" * late
+        holds[node] = text + " (not caught up)" * late
     return BrokenKey(f"{namespace}/{key}", breach, holds)
 
 

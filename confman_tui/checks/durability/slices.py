@@ -55,7 +55,7 @@ class Slice:
 
 def sample_writes(log: OperationLog, sample: int) -> dict[str, set[int]]:
     """Return sampled write positions by namespace, from one reservoir of acknowledged writes and one of the rest."""
-    chance = random.Random()
+    rng = random.Random()
     reservoirs: tuple[list[tuple[str, int]], list[tuple[str, int]]] = ([], [])
     met = [0, 0]
     for namespace in log.namespaces:
@@ -65,7 +65,7 @@ def sample_writes(log: OperationLog, sample: int) -> dict[str, set[int]]:
             met[kind] += 1
             if len(reservoir) < sample:
                 reservoir.append((namespace, position))
-            elif (place := chance.randrange(met[kind])) < sample:
+            elif (place := rng.randrange(met[kind])) < sample:
                 reservoir[place] = (namespace, position)
     chosen: dict[str, set[int]] = {}
     for namespace, position in (*reservoirs[0], *reservoirs[1]):

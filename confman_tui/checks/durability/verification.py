@@ -137,10 +137,10 @@ class _ReadBack:
         self._lagging: dict[str, str] = {}
         """The nodes that lacked writes while they lagged, with the reason for the lag."""
         self._reported = 0
-        reader.on_found = lambda found: self._report_progress(self._done + found)
+        reader.on_found = lambda found: self._report_progress(self._keys_read + found)
 
     @property
-    def _done(self) -> int:
+    def _keys_read(self) -> int:
         return self.counts.checked + len(self._first_wrong_nodes)
 
     async def check_all(self, log: OperationLog, chosen: Mapping[str, Collection[int]] | None, others: int) -> None:
@@ -160,18 +160,18 @@ class _ReadBack:
         reader = self._reader
         await reader.gather(reader.read(work, node, work.expectations) for node in reader.nodes)
         async for key, expected in cooperatively(work.expectations.items()):
-            shown = work.digests_of(key, reader.nodes)
+            observed = work.digests_of(key, reader.nodes)
             # After a stop within a slice, keys that were not read from all nodes are not checked.
-            if not shown or len(shown) != len(reader.nodes):
+            if not observed or len(observed) != len(reader.nodes):
                 continue
-            if wrong := [node for node, digest in shown.items() if expected.violated_by(digest)]:
+            if wrong := [node for node, digest in observed.items() if expected.violated_by(digest)]:
                 again = self._mismatched.setdefault(work.namespace, Slice(work.namespace, work.entries))
                 again.expectations[key], self._first_wrong_nodes[work.namespace, key] = expected, wrong
-                for node, digest in shown.items():
+                for node, digest in observed.items():
                     again.seen.setdefault(node, {})[key] = digest
             else:
-                self._count(work, key, shown)
-        self._report_progress(self._done)
+                self._count(work, key, observed)
+        self._report_progress(self._keys_read)
         if len(self._first_wrong_nodes) >= MAX_SLICE_KEYS:
             await self.settle()
 
@@ -184,18 +184,18 @@ class _ReadBack:
             {},
             {},
         )
-        late = await self._read_again(mismatched.values())
+        late = await self._reread_until_settled(mismatched.values())
         async for (namespace, key), first in cooperatively(firsts.items()):
             work = mismatched[namespace]
-            expected, shown = work.expectations[key], work.digests_of(key, self._reader.nodes)
-            wrong = [node for node, digest in shown.items() if expected.violated_by(digest)]
-            if not shown or (wrong and late is None):
+            expected, observed = work.expectations[key], work.digests_of(key, self._reader.nodes)
+            wrong = [node for node, digest in observed.items() if expected.violated_by(digest)]
+            if not observed or (wrong and late is None):
                 continue
             behind = late or {}
             self._lagging.update({node: behind[node] for node in wrong if node in behind})
-            healed = not wrong and any(node in shown for node in first)
-            self._count(work, key, shown, behind, healed=healed)
-        self._report_progress(self._done)
+            healed = not wrong and any(node in observed for node in first)
+            self._count(work, key, observed, behind, healed=healed)
+        self._report_progress(self._keys_read)
 
     def _count(
         self, work: Slice, key: str, digests: Mapping[str, int], behind: Collection[str] = (), *, healed: bool = False
@@ -203,20 +203,20 @@ class _ReadBack:
         expected = work.expectations[key]
         if self.counts.checked <= self._log_capacity:
             self._log.extend(read_back_operations(work.namespace, key, digests, behind, healed, self._clock()))
-        shown = {node: expected.classify(digest) for node, digest in digests.items()}
-        self.counts.count(work.namespace, key, expected, shown, behind, healed=healed)
+        observed = {node: expected.classify(digest) for node, digest in digests.items()}
+        self.counts.count(work.namespace, key, expected, observed, behind, healed=healed)
 
-    async def _read_again(self, mismatched: Collection[Slice]) -> dict[str, str] | None:
+    async def _reread_until_settled(self, mismatched: Collection[Slice]) -> dict[str, str] | None:
         """Reread with back-off while a difference may still heal. Return each lagging node's reason, or None after a
         stop."""
         loop, reader, pauses = asyncio.get_running_loop(), self._reader, iter(RETRY_DELAYS_S)
         until = loop.time() + self._reread_s + self._wait_s
         since: dict[str, float] = {}
-        differs_for_good = set[str]()
+        diverged = set[str]()
         while not reader.aborted:
             wrong = {node for node in reader.nodes if any(work.wrong_keys(node) for work in mismatched)}
             at, late, left = loop.time(), dict[str, str](), dict[str, float]()
-            for node in wrong - differs_for_good:
+            for node in wrong - diverged:
                 if why := self._catch_up_status.why_behind(node):
                     since.pop(node, None)
                     if at < until and self._catch_up_status.worth_waiting(node):
@@ -226,7 +226,7 @@ class _ReadBack:
                 elif (open_s := since.setdefault(node, at) + self._reread_s - at) > 0:
                     left[node] = open_s
                 else:
-                    differs_for_good.add(node)
+                    diverged.add(node)
             if not left:
                 return late
             await reader.pause(min(next(pauses, RETRY_DELAYS_S[-1]), *left.values()))

@@ -23,7 +23,7 @@ from enum import StrEnum
 from confman_tui.cluster.elections import Fault
 from confman_tui.history.linearizability import MAX_STEPS, Search
 from confman_tui.history.operation import Operation
-from confman_tui.history.register import GARBAGE, NOT_READY, WRITER, apply, history_of, reader_name
+from confman_tui.history.register import GARBAGE, NOT_READY, WRITER, apply, reader_name, register_history
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 
@@ -134,17 +134,17 @@ def analyse_reads(
             register.add(write)
         successful = sorted((read for read in of_reads if read.ok), key=lambda read: read.start)
         broken += [one for read in successful if (one := register.check_read(read, faults)) is not None]
-        search = Search(history_of([*of_writes, *successful]), 0, apply)
+        search = Search(register_history([*of_writes, *successful]), 0, apply)
         if (verdict := search.run(max_steps // len(by_key))) is False:
             on_unexplained(search.culprit)
         # a violation counts however few reads there were
         if len(successful) < min_reads and verdict is not False:
             few, verdict = few + 1, None
         verdicts.append(verdict)
-    return _verdict(writes, reads, sorted(broken, key=lambda one: one.at), verdicts, few, min_reads)
+    return _build_verdict(writes, reads, sorted(broken, key=lambda one: one.at), verdicts, few, min_reads)
 
 
-def _verdict(
+def _build_verdict(
     writes: Sequence[Operation],
     reads: Sequence[Operation],
     broken: Sequence[StaleRead],
@@ -176,16 +176,16 @@ def _verdict(
         stale_unready=sum(not one.ready for one in stale),
         oldest_s=oldest.age_s if oldest is not None else None,
         oldest_uncertainty_s=oldest.uncertainty_s if oldest is not None else 0.0,
-        read_your_writes_broken=_count(broken, ReadGuarantee.READ_YOUR_WRITES),
-        monotonic_broken=_count(broken, ReadGuarantee.MONOTONIC),
-        wrong=_count(broken, ReadGuarantee.WRITTEN),
+        read_your_writes_broken=_count_violations(broken, ReadGuarantee.READ_YOUR_WRITES),
+        monotonic_broken=_count_violations(broken, ReadGuarantee.MONOTONIC),
+        wrong=_count_violations(broken, ReadGuarantee.WRITTEN),
         broken=tuple(broken[:MAX_LISTED_READS]),
         enough=bool(verdicts) and not few,
         note="; ".join(notes),
     )
 
 
-def _count(broken: Iterable[StaleRead], promise: ReadGuarantee) -> int:
+def _count_violations(broken: Iterable[StaleRead], promise: ReadGuarantee) -> int:
     return sum(promise in one.broke for one in broken)
 
 
@@ -199,7 +199,7 @@ class Register:
         self._by_value: dict[int, Operation] = {}
         self._acknowledged: list[Operation] = []
         """The acknowledged writes. There is one writer, so their values and ends ascend together."""
-        self._seen: dict[str, int] = {}
+        self._max_read_by_client: dict[str, int] = {}
 
     def add(self, write: Operation) -> None:
         """Add a finished write. Writes must be added in order."""
@@ -214,8 +214,8 @@ class Register:
         client, overwriting, seen = reader_name(read), None, 0
         broke = [ReadGuarantee.WRITTEN]
         if self._value_is_possible(read):
-            overwriting, seen = self._overwritten_by(read.value, read.start), self._seen.get(client, 0)
-            self._seen[client] = max(seen, read.value)
+            overwriting, seen = self._overwritten_by(read.value, read.start), self._max_read_by_client.get(client, 0)
+            self._max_read_by_client[client] = max(seen, read.value)
             broke = [] if overwriting is None else [ReadGuarantee.FRESH]
             broke += [ReadGuarantee.READ_YOUR_WRITES] if broke and read.client == WRITER else []
             broke += [ReadGuarantee.MONOTONIC] if read.value < seen and self._is_settled(read.value) else []

@@ -88,7 +88,7 @@ class ReadAvailability:
 
     def between(self, start: float, end: float, basis: Basis) -> tuple[NodeAvailability, ...]:
         """Return each node's availability in a period. Pass `Basis.READS` only if all nodes were read throughout."""
-        without = {node: _merge_and_clip(self._unserved(node, end), start, end) for node in self._nodes}
+        without = {node: _merge_and_clip(self._unserved_periods(node, end), start, end) for node in self._nodes}
         nowhere = [(start, end)]
         for periods in without.values():
             nowhere = _intersection(nowhere, periods)
@@ -99,7 +99,7 @@ class ReadAvailability:
             found.append(NodeAvailability(node, max(0.0, alone), times, basis))
         return tuple(found)
 
-    def _unserved(self, node: str, end: float) -> list[Period]:
+    def _unserved_periods(self, node: str, end: float) -> list[Period]:
         met = [one for reader in self._readers[node].values() for one in reader.periods_until(end, 0.0)]
         return [*met, *self._polls[node].periods_until(end, self._read_timeout_s)]
 

@@ -33,29 +33,29 @@ async def find_system(
     foreign: dict[str, list[str]] = {}
     systems = tuple(among)
     for system in systems:
-        asked, access = system.status_request, Access(SYSTEMS.reference_to(system))
+        request, access = system.status_request, Access(SYSTEMS.reference_to(system))
         async with ClusterClient(
             "", nodes=nodes, tls=tls, timeout_s=PROBE_TIMEOUT_S, light=True, access=access
         ) as client:
-            asking = [asyncio.create_task(_probe_version(client, node)) for node in nodes]
+            probes = [asyncio.create_task(_probe_version(client, node)) for node in nodes]
             try:
-                for answer in asyncio.as_completed(asking):
-                    node, version, why = await answer
+                for probe in asyncio.as_completed(probes):
+                    node, version, why = await probe
                     if version is not None:
                         return DetectedSystem(system, version)
                     if why:
-                        foreign.setdefault(node, []).append(f"{asked.method} {asked.path} {why}")
+                        foreign.setdefault(node, []).append(f"{request.method} {request.path} {why}")
             finally:
-                for task in asking:
+                for task in probes:
                     task.cancel()
     # A node is unknown only if it responded to all probes: a late response might have identified it.
-    other = next(((node, answers) for node, answers in foreign.items() if len(answers) == len(systems)), None)
+    other = next(((node, reasons) for node, reasons in foreign.items() if len(reasons) == len(systems)), None)
     if other is None:
         return await _detect_without_status(list(foreign), tls, systems)
-    node, answers = other
+    node, reasons = other
     titles = " nor ".join(system.facts.title for system in systems)
     is_none = f"is neither {titles}" if len(systems) > 1 else f"is not {titles}"
-    raise ClusterError(f"{node} {is_none}: {'; '.join(answers)}")
+    raise ClusterError(f"{node} {is_none}: {'; '.join(reasons)}")
 
 
 async def _detect_without_status(

@@ -73,13 +73,13 @@ async def etcd_leadership(node: str, tls: ssl.SSLContext) -> str:
     """Describe an etcd member's role from its metrics, which need no login; empty if they can't be read."""
     with contextlib.suppress(OSError):
         _, text = await _send(node, tls if node.startswith("https:") else None, Request("GET", ETCD.metrics.path))
-        for line, words in (
+        for line, role in (
             (b"\netcd_server_is_leader 1", "is the leader"),
             (b"\netcd_server_has_leader 1", "follows a leader"),
             (b"\netcd_server_has_leader 0", "has no leader, and a login needs one"),
         ):
             if line in text:
-                return words
+                return role
     return ""
 
 

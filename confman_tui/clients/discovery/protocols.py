@@ -74,11 +74,11 @@ def _client(protocol: str, tls: ssl.SSLContext | None) -> ClusterClient:
 
 async def _version(client: ClusterClient, node: str) -> str:
     try:
-        answer = await client.invoke(node, ETCD.status_request)
-        return ETCD.status(answer.status, answer.body).version
+        response = await client.invoke(node, ETCD.status_request)
+        return ETCD.status(response.status, response.body).version
     except StatusError as error:
         # with authentication on, the gateway refuses every client certificate that has a common name
-        if not error.foreign and b"CommonName" not in answer.body:
+        if not error.foreign and b"CommonName" not in response.body:
             return ""
     except ClusterError as error:
         if isinstance(error, UnreachableError) and error.kind is not PollKind.RESET:

@@ -30,8 +30,8 @@ class Histogram:
             return NO_DURATIONS
         total = max(0.0, self.total_ms - before.total_ms)
         over, at_most = 0.0, inf
-        for bound, held in sorted(self.buckets.items()):
-            if held - before.buckets.get(bound, 0) >= count:
+        for bound, cumulative in sorted(self.buckets.items()):
+            if cumulative - before.buckets.get(bound, 0) >= count:
                 at_most = bound
                 break
             over = bound

@@ -58,15 +58,15 @@ class AckHistory:
         """Record a gap, unless a longer gap ended in the same bin."""
         assert gap.end is not None
         index = floor(gap.end * BINS_PER_SECOND)
-        held = self._longest_gap_by_bin.get(index)
-        if held is None or gap.length > held.length:
+        longest = self._longest_gap_by_bin.get(index)
+        if longest is None or gap.length > longest.length:
             self._longest_gap_by_bin[index] = gap
 
     def forget_old(self, now: float) -> None:
         oldest = floor((now - _HISTORY_S) * BINS_PER_SECOND)
-        for kept in (self._counts, self._longest_gap_by_bin):
-            while kept and (index := next(iter(kept))) < oldest:
-                del kept[index]
+        for bins in (self._counts, self._longest_gap_by_bin):
+            while bins and (index := next(iter(bins))) < oldest:
+                del bins[index]
 
     def count_between(self, since: float, until: float) -> int:
         """Count the acknowledgements in [since, until), both rounded to 100 ms."""

@@ -64,7 +64,7 @@ class WriteStream:
     def __init__(self, on_start: Callable[[float], None] | None = None) -> None:
         """``on_start`` is called with the time of a start, on the thread that reports it, at most every 5 ms."""
         self.last_started: float | None = None
-        self._mark_start = on_start
+        self._start_callback = on_start
         self.last_ack: float | None = None
         """When the last write was acknowledged, as reported; may be later than `last_processed_ack`."""
         self.latest_write_by_node: Mapping[str, tuple[float, float]] = {}
@@ -93,8 +93,8 @@ class WriteStream:
 
     def started(self, at: float) -> None:
         """Report the start of a write, from any thread."""
-        if self._mark_start is not None and at - (self.last_started or 0.0) >= _ON_START_INTERVAL_S:
-            self._mark_start(at)
+        if self._start_callback is not None and at - (self.last_started or 0.0) >= _ON_START_INTERVAL_S:
+            self._start_callback(at)
         self.last_started = at
         self._report_start(at)
 

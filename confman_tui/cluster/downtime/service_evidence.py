@@ -32,9 +32,9 @@ class ServiceEvidence:
         """Record that a write sent to this node at this time was not acknowledged."""
         self._report((started, node, False, False))
 
-    def polled(self, sent: float, answered: float, node: str, leads: bool) -> None:
+    def polled(self, sent: float, received: float, node: str, leads: bool) -> None:
         """Record a poll's result; ``leads`` is false if there was no response."""
-        if not leads or answered - sent <= _MAX_RESPONSE_S:
+        if not leads or received - sent <= _MAX_RESPONSE_S:
             self._report((sent, node, True, leads))
 
     def process_reports(self) -> None:

@@ -148,35 +148,35 @@ def diagnose_cause(known: ElectionEvidence) -> CauseDiagnosis:
     gone = [silence for silence in silences.values() if silence is not None and silence.gone]
     away = len(gone) if gone and not _had_quorum_during(known, gone) else 0
     if known.voter_count - away < quorum_of(known.voter_count):
-        words = f"{away} of {known.voter_count} nodes did not answer: the old leader had no majority"
-        return CauseDiagnosis(ElectionCause.NODE_GONE, words)
+        text = f"{away} of {known.voter_count} nodes did not answer: the old leader had no majority"
+        return CauseDiagnosis(ElectionCause.NODE_GONE, text)
     if own.seconds >= GONE_S:
         return _unknown(f"the old leader's state is unknown: it was not polled for {own.seconds:.1f} s")
     return _cause_of_live_leader(known, _format_responses(known, own), len(gone), len(silences) - len(gone))
 
 
-def _cause_of_live_leader(known: ElectionEvidence, answers: str, away: int, responding: int) -> CauseDiagnosis:
+def _cause_of_live_leader(known: ElectionEvidence, replies: str, away: int, responding: int) -> CauseDiagnosis:
     """Determine why a leader that kept responding was replaced; ``replies`` describes its responses."""
     if known.suspect:
-        return _unknown(f"{answers}, but {known.suspect}")
+        return _unknown(f"{replies}, but {known.suspect}")
     if known.joined is None and any(
         poll.node == known.old_leader and poll.kind is not PollKind.ANSWER and poll.answered >= known.lost_at
         for poll in known.responses.polls
     ):
-        return _unknown(f"{answers}, but stopped responding as it was replaced")
+        return _unknown(f"{replies}, but stopped responding as it was replaced")
     if known.joined is None:
-        return CauseDiagnosis(ElectionCause.PARTITION, f"{answers}, but did not follow its successor")
+        return CauseDiagnosis(ElectionCause.PARTITION, f"{replies}, but did not follow its successor")
     if (late_s := known.joined - known.successor_served_at) > CUT_OFF_S:
-        return CauseDiagnosis(ElectionCause.PARTITION, f"{answers}, but followed its successor {late_s:.1f} s late")
+        return CauseDiagnosis(ElectionCause.PARTITION, f"{replies}, but followed its successor {late_s:.1f} s late")
     if known.stepped_down and responding < quorum_of(known.voter_count):
         seen = f"only {responding} of {known.voter_count} voters were seen to respond"
         return CauseDiagnosis(ElectionCause.NODE_GONE, f"the old leader stepped down for lack of a quorum; {seen}")
     if (leaderless_s := known.campaigned_at - known.lost_at) > known.look_back_s:
         return CauseDiagnosis(
-            ElectionCause.PARTITION, f"{answers}, but nobody could be elected for {leaderless_s:.1f} s"
+            ElectionCause.PARTITION, f"{replies}, but nobody could be elected for {leaderless_s:.1f} s"
         )
-    words = f"; {away} of {known.voter_count} nodes {'was' if away == 1 else 'were'} away"
-    return CauseDiagnosis(ElectionCause.SPURIOUS, answers + words * bool(away))
+    text = f"; {away} of {known.voter_count} nodes {'was' if away == 1 else 'were'} away"
+    return CauseDiagnosis(ElectionCause.SPURIOUS, replies + text * bool(away))
 
 
 def _exited_before_new_term(known: ElectionEvidence) -> bool:
@@ -192,15 +192,15 @@ def _unknown(evidence: str) -> CauseDiagnosis:
     return CauseDiagnosis(ElectionCause.UNKNOWN, evidence)
 
 
-def _silences(answers: Iterable[tuple[float, float]], failed: Sequence[Poll], ends: float) -> Iterator[_Silence]:
+def _silences(replies: Iterable[tuple[float, float]], failed: Sequence[Poll], ends: float) -> Iterator[_Silence]:
     """Yield the periods between one node's responses, given as (sent, received), up to ``ends``."""
-    kept: list[tuple[float, float]] = [(ends, ends)]
-    for sent, came in sorted(answers, reverse=True):
+    bounds: list[tuple[float, float]] = [(ends, ends)]
+    for sent, came in sorted(replies, reverse=True):
         # a response that came after a later poll's response adds nothing
-        if came < kept[-1][1]:
-            kept.append((sent, came))
+        if came < bounds[-1][1]:
+            bounds.append((sent, came))
     starts = [poll.sent for poll in failed]
-    for (_, until), (since, _) in pairwise(kept):
+    for (_, until), (since, _) in pairwise(bounds):
         yield _Silence(since, until, tuple(failed[bisect_left(starts, since) : bisect_left(starts, until)]))
 
 
@@ -209,18 +209,18 @@ def _worst_silence(known: ElectionEvidence, node: str) -> _Silence | None:
     begins = max(known.leading_since, min(known.lost_at, known.campaigned_at) - known.look_back_s)
     polls = [poll for poll in known.responses.polls if poll.node == node]
     failed = sorted((poll for poll in polls if poll.kind is not PollKind.ANSWER), key=lambda poll: poll.sent)
-    answers = [(poll.sent, poll.answered) for poll in polls if poll.kind is PollKind.ANSWER]
-    answers += [(sent, came) for by, sent, came in known.responses.writes if by == node]
-    first = min((sent for sent, _ in answers), default=known.campaigned_at)
+    replies = [(poll.sent, poll.answered) for poll in polls if poll.kind is PollKind.ANSWER]
+    replies += [(sent, came) for by, sent, came in known.responses.writes if by == node]
+    first = min((sent for sent, _ in replies), default=known.campaigned_at)
     if first > begins:
         # of the time before, only the failed polls are known
         begun = min(begins, failed[0].sent) if failed else begins
-        answers.append((begun, begun))
+        replies.append((begun, begun))
     ends = max(known.campaigned_at, *(poll.answered for poll in known.responses.polls))
     return max(
         (
             one
-            for one in _silences(answers, failed, ends)
+            for one in _silences(replies, failed, ends)
             if one.until > begins and one.since <= known.campaigned_at - TOO_LATE_S
         ),
         key=lambda one: (one.refused, one.gone, one.seconds),
@@ -256,12 +256,12 @@ def _format_silence(known: ElectionEvidence, silence: _Silence) -> str:
 
 def _format_responses(known: ElectionEvidence, own: _Silence) -> str:
     since, until = known.campaigned_at - known.look_back_s, known.campaigned_at
-    asked = [one for one in known.responses.polls if one.node == known.old_leader and since <= one.sent < until]
-    answers = [poll.answered - poll.sent for poll in asked if poll.kind is PollKind.ANSWER]
+    polled = [one for one in known.responses.polls if one.node == known.old_leader and since <= one.sent < until]
+    replies = [poll.answered - poll.sent for poll in polled if poll.kind is PollKind.ANSWER]
     polls = f"polls of the {known.look_back_s:g} s before"
-    if asked and len(answers) == len(asked):
-        slowest = f"{max(answers) * 1000:.0f} ms"
-        return f"the old leader answered all {len(asked)} {polls}, the slowest after {slowest}"
+    if polled and len(replies) == len(polled):
+        slowest = f"{max(replies) * 1000:.0f} ms"
+        return f"the old leader answered all {len(polled)} {polls}, the slowest after {slowest}"
     wrote = any(by == known.old_leader and since <= sent < until for by, sent, _ in known.responses.writes)
-    words = f"the old leader answered {len(answers)} of {len(asked)} {polls}{' and took writes' * wrote}"
-    return f"{words}, never silent for more than {own.seconds:.1f} s"
+    text = f"the old leader answered {len(replies)} of {len(polled)} {polls}{' and took writes' * wrote}"
+    return f"{text}, never silent for more than {own.seconds:.1f} s"

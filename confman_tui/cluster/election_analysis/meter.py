@@ -42,7 +42,7 @@ class ElectionMeter:
         self._faults = faults
         self._transfers = transfers
         self._election_timeout_s = timeout_s
-        self._answers = ResponseLog(timeout_s)
+        self._responses = ResponseLog(timeout_s)
         self._leading_since = 0.0
         self._term: int | None = None
         self._advanced: deque[tuple[ElectionStep, int]] = deque(maxlen=64)
@@ -70,9 +70,9 @@ class ElectionMeter:
 
     def polled(self, poll: Poll) -> None:
         """Record a poll, after the facts that it produced."""
-        self._answers.add_poll(poll)
+        self._responses.add_poll(poll)
         if self._open is not None:
-            self._open.polled(poll, self._answers)
+            self._open.polled(poll, self._responses)
 
     def on_agreement(self, on: str | None, since: float | None) -> None:
         """Record `ViewMachine.agreed_on` and `agreed_since` after each poll: nodes may agree before a leader serves."""
@@ -94,8 +94,8 @@ class ElectionMeter:
             for node in view.nodes
             if node.node not in isolated and node.last_answer is not None and node.state not in NO_RESPONSE_STATES
         ]
-        words = {(node.names_leader if node.ready else None, node.term) for node in others}
-        on = next(iter(words))[0] if len(words) == 1 else None
+        named = {(node.names_leader if node.ready else None, node.term) for node in others}
+        on = next(iter(named))[0] if len(named) == 1 else None
         if on is None or on in isolated:
             self._agreed = None
         elif self._agreed is None or self._agreed[0] != on:
@@ -123,7 +123,7 @@ class ElectionMeter:
     def tick(self, now: float) -> tuple[Election, ...]:
         """Update the measurement; call after each `WriteStream.drain`."""
         for node, (sent, acknowledged) in self._writes.latest_write_by_node.items():
-            self._answers.add_write(node, sent, acknowledged)
+            self._responses.add_write(node, sent, acknowledged)
         opened = self._open
         if opened is None or opened.serving is None:
             return ()
@@ -140,7 +140,7 @@ class ElectionMeter:
         election = opened.measure(self._writes, self._reads)
         voters = [] if self._view is None else [member.label for member in self._view.membership.voters]
         suspect = self._faults.suspect(opened.lost.at)
-        return opened.with_cause(election, voters, self._answers, suspect, transfers=self._transfers)
+        return opened.with_cause(election, voters, self._responses, suspect, transfers=self._transfers)
 
     # Steps of an election
 

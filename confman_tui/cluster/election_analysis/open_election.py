@@ -152,10 +152,10 @@ class OpenElection:
         return replace(election, cause=found.cause, evidence=found.evidence)
 
     def _evidence(self, voters: Collection[str], log: ResponseLog, suspect: str) -> ElectionEvidence | None:
-        answers = self.responses or log.snapshot()
-        if self.serving is None or self.campaign is None or not answers.polls:
+        recent = self.responses or log.snapshot()
+        if self.serving is None or self.campaign is None or not recent.polls:
             return None
-        polls = [poll for poll in answers.polls if poll.node in voters or poll.node == self.old_leader]
+        polls = [poll for poll in recent.polls if poll.node in voters or poll.node == self.old_leader]
         return ElectionEvidence(
             self.old_leader,
             len({*voters, self.old_leader}),
@@ -164,7 +164,7 @@ class OpenElection:
             self.campaign.at,
             self.serving.at,
             self.joined,
-            replace(answers, polls=polls),
+            replace(recent, polls=polls),
             suspect,
             log.look_back_s,
             self.stepped_down,

@@ -28,17 +28,19 @@ def transfer_evidence(known: ElectionEvidence, election: Election) -> str:
     if fault is not None and (fault.command is None or fault.kind not in ENDS_PROCESS):
         return ""  # SIGKILL, a pause and a cut link leave no chance to hand over
     polls = [poll for poll in known.responses.polls if poll.sent >= known.leading_since]
-    answers = [poll for poll in polls if poll.kind is PollKind.ANSWER]
-    before = [poll for poll in answers if poll.term == old_term]
+    replies = [poll for poll in polls if poll.kind is PollKind.ANSWER]
+    before = [poll for poll in replies if poll.term == old_term]
     led = [poll for poll in before if poll.node == known.old_leader and poll.role == "leader"]
-    taken_over = min((poll.answered for poll in answers if (poll.term or 0) > old_term), default=None)
+    taken_over = min((poll.answered for poll in replies if (poll.term or 0) > old_term), default=None)
     if not led or taken_over is None:
         return ""
     last_led = max(poll.sent for poll in led)
     after = [poll for poll in polls if poll.node == known.old_leader and poll.sent > last_led]
     closed = min((poll.answered for poll in after if poll.kind in (PollKind.REFUSED, PollKind.RESET)), default=None)
     recent = [poll for poll in before if poll.sent >= known.campaigned_at - known.look_back_s]
-    if last_led > taken_over + _LEADERLESS_S or any(not poll.ready for poll in recent if _long_before(poll, known)):
+    if last_led > taken_over + _LEADERLESS_S or any(
+        not poll.ready for poll in recent if _predates_transfer(poll, known)
+    ):
         return ""  # it did not know of its successor, or a follower had already given it up
     quick = taken_over - last_led < MAX_TRANSFER_S
     if closed is not None:
@@ -68,5 +70,5 @@ def _wrote_throughout(known: ElectionEvidence, since: float) -> bool:
     return bool(acknowledged) and known.campaigned_at - acknowledged[-1] < MAX_TRANSFER_S
 
 
-def _long_before(poll: Poll, known: ElectionEvidence) -> bool:
+def _predates_transfer(poll: Poll, known: ElectionEvidence) -> bool:
     return known.leading_since + _LEADERLESS_S < poll.sent < known.campaigned_at - _LEADERLESS_S

@@ -23,7 +23,7 @@ class ListComparison:
 
     def compare(self, members: Sequence[EndpointReports], membership: Membership, now: float) -> dict[str, str]:
         """Return the lasting contradiction in which each member takes part, by its name."""
-        self._follow({member.raft_id for member in membership.voters if membership.reported})
+        self._track_departures({member.raft_id for member in membership.voters if membership.reported})
         listing = [member for member in members if member.poll and member.poll.listed]
         found = {
             (one.name, other.name): (min(one.listed.at, other.listed.at), text)
@@ -35,7 +35,7 @@ class ListComparison:
         self.pending = not lasting and (bool(found) or any(not member.listed.at for member in listing))
         return {name: lasting[min(lasting)] for pair in lasting for name in pair}
 
-    def _follow(self, voters: set[str]) -> None:
+    def _track_departures(self, voters: set[str]) -> None:
         if len(gone := self._voters - voters) < quorum_of(len(self._voters)):
             self._left |= gone
         self._left -= voters

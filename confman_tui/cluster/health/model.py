@@ -155,12 +155,12 @@ class MemberHealth:
     def shortfall(self) -> str:
         """Why the member is not known to work, as text that follows "is"; empty if it works."""
         evidence = self.evidence
-        words = {"serves": "serving", "progresses": "applying the log", "agrees": "in agreement with the others"}
+        labels = {"serves": "serving", "progresses": "applying the log", "agrees": "in agreement with the others"}
         if self.role in (Role.DOWN, Role.NOT_READY, Role.REMOVED) and not evidence.conflict:
             return self.role.replace("_", " ")
-        if failed := [text for sign, text in words.items() if getattr(evidence, sign) is False]:
+        if failed := [text for sign, text in labels.items() if getattr(evidence, sign) is False]:
             return f"not {' and not '.join(failed)}"
-        unknown = [words[sign] for sign in words if not (getattr(evidence, sign) or sign in evidence.unobservable)]
+        unknown = [labels[sign] for sign in labels if not (getattr(evidence, sign) or sign in evidence.unobservable)]
         return "" if self.works else f"not observed to be {' and '.join(unknown) or 'working'}"
 
     @property

@@ -151,9 +151,9 @@ class HealthTracker:
         reports = [self._reports[node.node] for node in view.nodes]
         since = max(view.changed_at, view.at - STALE_S)
         served = any(one.served_at >= max((since, *one.failed_checks)) for one in reports)
-        asked = [self._reports[one.node] for one in view.nodes if one.ready or one.state is NodeState.SILENT]
+        checked = [self._reports[one.node] for one in view.nodes if one.ready or one.state is NodeState.SILENT]
         recent = self._checks and view.at - max((since, *(one.failing_since for one in reports))) < DOUBT_S
-        return served, recent and not served and any(one.check.at < view.changed_at for one in asked)
+        return served, recent and not served and any(one.check.at < view.changed_at for one in checked)
 
     def _members(
         self, view: ClusterView, up: Sequence[EndpointReports], commits: CommitCounter, may_serve: bool

@@ -62,8 +62,8 @@ class _WatchCollector(Collector):
         watched, view = self._watched, self._watched.view
         up = GaugeMetricFamily(f"{_PREFIX}_node_up", "Whether the node responds", labels=["node"])
         leads = GaugeMetricFamily(f"{_PREFIX}_node_leads", "Whether the node is the leader", labels=["node"])
-        for node, answers in watched.responding_by_node().items():
-            up.add_metric([node], answers)
+        for node, responds in watched.responding_by_node().items():
+            up.add_metric([node], responds)
             leads.add_metric([node], view is not None and view.leader == node)
         yield up
         yield leads

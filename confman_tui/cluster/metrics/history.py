@@ -40,10 +40,10 @@ class MetricsHistory:
         self._latest: dict[str, NodeScrape] = {}
 
     def copy(self) -> MetricsHistory:
-        kept = MetricsHistory()
-        kept._latest = self._latest.copy()
-        kept._spans.update({node: spans.copy() for node, spans in self._spans.items()})
-        return kept
+        clone = MetricsHistory()
+        clone._latest = self._latest.copy()
+        clone._spans.update({node: spans.copy() for node, spans in self._spans.items()})
+        return clone
 
     @property
     def has_activity(self) -> bool:

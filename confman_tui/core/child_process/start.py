@@ -109,7 +109,7 @@ def start(
         start_new_session=own_session,
         process_group=None if own_session else 0,
         pass_fds=inherit,
-        env=environment(),
+        env=child_environment(),
     )
     try:
         return _starting_thread().start(make)
@@ -118,7 +118,7 @@ def start(
         raise BlockingIOError(error.errno, LocalLimit.THREADS.value) from None
 
 
-def environment() -> dict[str, str]:
+def child_environment() -> dict[str, str]:
     """Return a child's environment: no `EXCLUDED_ENV_PREFIXES` or credentials, and this package on the path."""
     variables = {
         name: os.environ[name]

@@ -201,9 +201,9 @@ def remove_unused(path: Path) -> None:
     """Remove this user's temporary folder if unlocked, else raise OSError. A pid check fails across pid namespaces."""
     if path.is_symlink() or path.stat().st_uid != os.getuid():
         return
-    with contextlib.ExitStack() as held:
+    with contextlib.ExitStack() as stack:
         with contextlib.suppress(FileNotFoundError):
             lock = os.open(path / "lock", os.O_RDWR | os.O_CLOEXEC)
-            held.callback(os.close, lock)
+            stack.callback(os.close, lock)
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         shutil.rmtree(path, ignore_errors=True)

@@ -82,7 +82,7 @@ class ProcessCluster:
                 f"--demo-election-timeout {low}-{high}: give two times in ms, the first the smaller, from 100 to 60000."
             )
         self._election_timeout_ms = election_timeout_ms
-        self._ports = ports_of.choose(nodes, ports)
+        self._ports = ports_of.choose_ports(nodes, ports)
         self._data_dir = data_dir
         self._lock = threading.RLock()
         self._folder: DataFolder | None = None

@@ -16,7 +16,7 @@ FIRST_PORT = 6100
 PORT_STEP = 100
 
 
-def choose(nodes: int, ports: Sequence[int] | Literal["auto"] | None) -> tuple[int, ...]:
+def choose_ports(nodes: int, ports: Sequence[int] | Literal["auto"] | None) -> tuple[int, ...]:
     """Return a port per node: free ones for "auto"; 6100, 6200 … for None (free ones if taken). Raises UsageError."""
     if ports is None:
         usual = tuple(FIRST_PORT + PORT_STEP * number for number in range(nodes))

@@ -22,7 +22,7 @@ from confman_tui.core import event_loop
 from confman_tui.core.child_process.inside import STDIN, STDOUT, end_with_program
 from confman_tui.core.child_process.pipes import MessagePipe, receive
 
-MAX_HELD_BYTES = 4 * 1024 * 1024
+MAX_BUFFERED_BYTES = 4 * 1024 * 1024
 """For each direction of a connection. Beyond it the relay stops reading, so the sender has to wait."""
 _CHUNK_OVERHEAD = 128
 """Bytes of memory that a buffered chunk needs besides its data."""
@@ -50,9 +50,9 @@ class _Side(asyncio.Protocol):
         self._relay = relay
         self._member = member
         self._transport: asyncio.Transport | None = None
-        self._held: deque[tuple[float, bytes]] = deque()
+        self._buffer: deque[tuple[float, bytes]] = deque()
         """Chunks with their arrival times. An empty one is the end of the stream."""
-        self._held_bytes = 0
+        self._buffer_bytes = 0
         self._timer: asyncio.TimerHandle | None = None
         self._delay_s = 0.0
         self._cut = self._congested = self._paused = False
@@ -73,11 +73,11 @@ class _Side(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         target = self.other._transport
-        if target is not None and not (self._held or self._delay_s or self._cut or self.other._congested):
+        if target is not None and not (self._buffer or self._delay_s or self._cut or self.other._congested):
             target.write(data)
             return
-        self._held.append((monotonic(), data))
-        self._held_bytes += len(data) + _CHUNK_OVERHEAD
+        self._buffer.append((monotonic(), data))
+        self._buffer_bytes += len(data) + _CHUNK_OVERHEAD
         self.forward()
 
     def connection_lost(self, exc: Exception | None) -> None:
@@ -101,18 +101,18 @@ class _Side(asyncio.Protocol):
             self._timer.cancel()
             self._timer = None
         target = self.other._transport
-        while self._held and target is not None and not (self._cut or self.other._congested):
-            if (wait_s := self._held[0][0] + self._delay_s - monotonic()) > 0:
+        while self._buffer and target is not None and not (self._cut or self.other._congested):
+            if (wait_s := self._buffer[0][0] + self._delay_s - monotonic()) > 0:
                 # Timers have a resolution of milliseconds.
                 self._timer = asyncio.get_running_loop().call_later(math.ceil(wait_s * 1000) / 1000, self.forward)
                 break
-            _, data = self._held.popleft()
-            self._held_bytes -= len(data) + _CHUNK_OVERHEAD
+            _, data = self._buffer.popleft()
+            self._buffer_bytes -= len(data) + _CHUNK_OVERHEAD
             if data:
                 target.write(data)
             else:
                 self.close()
-        if self._transport is not None and self._paused != (self._held_bytes > MAX_HELD_BYTES):
+        if self._transport is not None and self._paused != (self._buffer_bytes > MAX_BUFFERED_BYTES):
             self._paused = not self._paused
             (self._transport.pause_reading if self._paused else self._transport.resume_reading)()
 
@@ -120,7 +120,7 @@ class _Side(asyncio.Protocol):
         """Close the connections with both members, and drop the buffered data."""
         for end in (self, self.other):
             self._relay.ends.discard(end)
-            end._held.clear()
+            end._buffer.clear()
             transport, end._transport = end._transport, None
             if transport is not None:
                 transport.close()

@@ -37,21 +37,21 @@ class HeartbeatRounds:
 
     def stamp_outgoing(self, node: Node, message: Message) -> Message:
         """Record when the leader sends a message, and return the message with its round's number."""
-        present = self._rounds.get(self._number)
-        if present is None or node.id in present.sent_at:
+        current = self._rounds.get(self._number)
+        if current is None or node.id in current.sent_at:
             self._number += 1
-            present = self._rounds[self._number] = _Round(clock())
+            current = self._rounds[self._number] = _Round(clock())
             if len(self._rounds) > MAX_PENDING_ROUNDS:
                 del self._rounds[next(iter(self._rounds))]
-        present.sent_at[node.id] = clock()
+        current.sent_at[node.id] = clock()
         return {**message, ROUND_FIELD: self._number}
 
     def record_response(self, node: Node, message: Message) -> None:
-        answered = self._rounds.get(message.get(ROUND_FIELD, 0))
-        if answered is None or node.id not in answered.sent_at:
+        heartbeat_round = self._rounds.get(message.get(ROUND_FIELD, 0))
+        if heartbeat_round is None or node.id not in heartbeat_round.sent_at:
             return
         now = clock()
-        self._metrics.record_response_time(names.APPEND, node.id, now - answered.sent_at[node.id])
-        answered.responses += 1
-        if answered.responses == self._responses_for_quorum:
-            self._metrics.record_heartbeat_round(now - answered.began)
+        self._metrics.record_response_time(names.APPEND, node.id, now - heartbeat_round.sent_at[node.id])
+        heartbeat_round.responses += 1
+        if heartbeat_round.responses == self._responses_for_quorum:
+            self._metrics.record_heartbeat_round(now - heartbeat_round.began)

@@ -129,8 +129,8 @@ class RaftNode:
     def partition(self, peer: str) -> None:
         self._links.partition(peer)
 
-    def impair(self, worse: Impair) -> None:
-        self._links.impairment.add(worse)
+    def impair(self, command: Impair) -> None:
+        self._links.impairment.add(command)
 
     def heal(self) -> None:
         self._links.heal()
@@ -269,8 +269,8 @@ class RaftNode:
         if message["type"] == "next_node_idx":
             # The leader relies on this response.
             self._journal.sync()
-            answering, self._round_to_echo = self._round_to_echo, 0
-            return {**message, "term": self._core.raftCurrentTerm, ROUND_FIELD: answering}
+            echoed, self._round_to_echo = self._round_to_echo, 0
+            return {**message, "term": self._core.raftCurrentTerm, ROUND_FIELD: echoed}
         return message
 
     def _on_next_index(self, node: Node, message: Message) -> None:

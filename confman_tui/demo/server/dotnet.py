@@ -15,7 +15,7 @@ _RESERVED = frozenset(b";/?:@&=+$,#[]!'()*%\\")
 """Characters that .NET leaves escaped in a readable address (Uri.ToString)."""
 
 
-def _fraction(ticks: int) -> str:
+def _decimals_text(ticks: int) -> str:
     digits = f"{ticks:07d}".rstrip("0")
     return f".{digits}" if digits else ""
 
@@ -28,7 +28,7 @@ def now_ticks() -> int:
 def format_time(ticks: int) -> str:
     """Format a time for write and health responses: up to 7 decimals, without trailing zeros."""
     seconds, rest = divmod(ticks, 10_000_000)
-    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%S}{_fraction(rest)}+00:00"
+    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%S}{_decimals_text(rest)}+00:00"
 
 
 def format_time_ms(ticks: int) -> str:

@@ -17,7 +17,7 @@ from confman_tui.demo.storage import disk, journal_file, log_entries, meta
 from confman_tui.demo.storage.disk import DamagedError
 from confman_tui.demo.storage.journal import JOURNAL, META
 from confman_tui.demo.storage.journal_file import RaftEntry
-from confman_tui.demo.storage.snapshot import slices
+from confman_tui.demo.storage.snapshot import row_slices
 from confman_tui.demo.storage.snapshot_file import Head, SnapshotReader, SnapshotWriter
 from confman_tui.demo.storage.startup import SNAPSHOT
 from confman_tui.demo.storage.store import Store
@@ -73,7 +73,7 @@ def _write_snapshot(old: Path, path: Path) -> None:
             raise DamagedError(old, f"it is no whole snapshot ({error})", file.tell()) from None
     with os.fdopen(disk.create(path), "wb") as written:
         writer = SnapshotWriter(written, head)
-        for rows in slices(store.rows()[1]):
+        for rows in row_slices(store.rows()[1]):
             writer.write_slice(rows)
         written.flush()
         disk.sync_file(written.fileno())

@@ -40,7 +40,7 @@ class _DeleteEntry(msgspec.Struct, frozen=True, array_like=True, forbid_unknown_
 
 _decode = msgspec.msgpack.Decoder(_PutNamespace | _DeleteNamespace | _PutEntry | _DeleteEntry).decode
 _encode = msgspec.msgpack.Encoder().encode
-_tuple = msgspec.structs.astuple
+_astuple = msgspec.structs.astuple
 
 _APPLY_METHOD_ID = 0
 """PySyncObj's number for the only replicated method, `Store.apply`."""
@@ -77,7 +77,7 @@ def dumps(call: tuple[int, tuple[Any, ...]]) -> bytes:
 def loads(data: bytes) -> tuple[int, tuple[Any, ...]]:
     """Decode a call. Raises msgspec.DecodeError if it is not one of the store's commands."""
     command = _decode(data)
-    return _APPLY_METHOD_ID, (command.__struct_config__.tag, *_tuple(command))
+    return _APPLY_METHOD_ID, (command.__struct_config__.tag, *_astuple(command))
 
 
 def check(command: bytes) -> None:

@@ -25,7 +25,7 @@ class Meta(msgspec.Struct):
     """Index of the last entry known to be committed; may lag."""
 
 
-class _Stored(Meta, forbid_unknown_fields=True, kw_only=True):
+class _MetaFile(Meta, forbid_unknown_fields=True, kw_only=True):
     check: int
 
 
@@ -34,7 +34,7 @@ def _checksum(meta: Meta) -> int:
 
 
 _encode = msgspec.json.Encoder().encode
-_decode = msgspec.json.Decoder(_Stored).decode
+_decode = msgspec.json.Decoder(_MetaFile).decode
 
 
 def load(path: Path) -> Meta:
@@ -55,7 +55,7 @@ def save(path: Path, meta: Meta, *, fsync: bool) -> None:
     fresh = path.with_suffix(".new")
     fd = disk.create(fresh)
     try:
-        stored = _Stored(term=meta.term, vote=meta.vote, commit=meta.commit, check=_checksum(meta))
+        stored = _MetaFile(term=meta.term, vote=meta.vote, commit=meta.commit, check=_checksum(meta))
         disk.write_all(fd, _encode(stored))
         if fsync:
             disk.sync_file(fd)

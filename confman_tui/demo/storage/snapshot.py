@@ -96,9 +96,9 @@ class Snapshots:
             file = os.fdopen(disk.create(self._new_file), "wb")
             writer = SnapshotWriter(file, Head(last, previous, namespaces, len(entries)))
         except OSError as error:
-            self._failed(error)
+            self._on_write_error(error)
             return
-        self._writing = _SnapshotInProgress(file, writer, slices(entries))
+        self._writing = _SnapshotInProgress(file, writer, row_slices(entries))
         self._state = SERIALIZER_STATE.SERIALIZING
         loop.call_later(SLICE_PAUSE_S, self._write_slice, self._writing)
 
@@ -114,7 +114,7 @@ class Snapshots:
                 return
             writing.file.flush()
         except OSError as error:
-            self._failed(error)
+            self._on_write_error(error)
             return
         if self._fsync:
             # In another thread: syncing a large file takes so long that the others would elect another leader.
@@ -132,7 +132,7 @@ class Snapshots:
             writing.file.close()
             self._replace(self._new_file)
         except OSError as failure:
-            self._failed(failure)
+            self._on_write_error(failure)
         else:
             self._writing = None
             self._state = SERIALIZER_STATE.SUCCESS
@@ -142,13 +142,13 @@ class Snapshots:
         if self._fsync:
             disk.sync_folder(self._file.parent)
 
-    def _failed(self, error: OSError) -> None:
+    def _on_write_error(self, error: OSError) -> None:
         log.error("no snapshot could be written: %s", error)
         self._retry_at = asyncio.get_running_loop().time() + RETRY_S
-        self._give_up_writing()
+        self._abort_writing()
         self._state = SERIALIZER_STATE.FAILED
 
-    def _give_up_writing(self) -> None:
+    def _abort_writing(self) -> None:
         writing, self._writing = self._writing, None
         if writing is not None:
             writing.file.close()
@@ -225,7 +225,7 @@ class Snapshots:
             self.rejection_reason = str(error)
             return False
         # A snapshot that is being written here is older, and must not replace this one.
-        self._give_up_writing()
+        self._abort_writing()
         self._state = SERIALIZER_STATE.NOT_SERIALIZING
         self._replace(self._incoming_file)
         self._loaded, self.rejection_reason = loaded, ""
@@ -237,7 +237,7 @@ class Snapshots:
             self._incoming = None
 
 
-def slices(entries: list[tuple[tuple[str, str], StoredEntry]]) -> Iterator[list[tuple[Any, ...]]]:
+def row_slices(entries: list[tuple[tuple[str, str], StoredEntry]]) -> Iterator[list[tuple[Any, ...]]]:
     rows: list[tuple[Any, ...]] = []
     characters = 0
     for place, entry in entries:

@@ -86,7 +86,7 @@ class Meter:
     def on_request(
         self, request_type: Any, name: Any, response_time: Any, response_length: Any, exception: Any = None, **more: Any
     ) -> None:
-        method, name, label, kind = self._rows.get((request_type, name)) or self._new_row(request_type, name)
+        method, name, label, kind = self._rows.get((request_type, name)) or self._new_stats_row(request_type, name)
         number, user = self.users.get(getcurrent(), (None, None))
         url = more.get("url") or f"{getattr(user, 'host', '')}/"
         node = "/".join(str(url).split("/", 3)[:3])
@@ -113,7 +113,7 @@ class Meter:
                 self.stalls.on_failure(number)
                 self.stalls.begin_think_time(number, at)
 
-    def _new_row(self, request_type: Any, name: Any) -> tuple[str, str, str, str]:
+    def _new_stats_row(self, request_type: Any, name: Any) -> tuple[str, str, str, str]:
         """Return the statistics row of a new request name: method, name, both as one label, and "GET" or "PUT"."""
         kind = "GET" if str(request_type).upper() in _READ_METHODS else "PUT"
         if len(self._rows) >= MAX_NAMES:

@@ -27,19 +27,19 @@ class LatencyCounts:
     hold up the users for tens of milliseconds at each second's end. The histogram is built on demand.
     """
 
-    __slots__ = ("_counts", "_greatest", "_total")
+    __slots__ = ("_counts", "_max_us", "_total")
 
     def __init__(self) -> None:
         self._counts: Counter[int] = Counter()
         """Counts by the lowest value of each bucket."""
         self._total = 0
-        self._greatest = 0
+        self._max_us = 0
 
     def add(self, more: Mapping[int, int]) -> None:
         if not more:
             return
         self._total += sum(more.values())
-        self._greatest = max(self._greatest, max(more))
+        self._max_us = max(self._max_us, max(more))
         # _bucket_width_log2, inlined: this loop holds up the users at each second's end
         counts, bits = self._counts, _EXACT_BELOW_US.bit_length() - 1
         count_of = counts.get
@@ -58,21 +58,21 @@ class LatencyCounts:
     @property
     def greatest(self) -> int | None:
         """The exact maximum; None if nothing was counted."""
-        return self._greatest if self._total else None
+        return self._max_us if self._total else None
 
     @classmethod
     def merged(cls, *parts: LatencyCounts) -> LatencyCounts:
         whole = cls()
         for part in parts:
             whole._total += part._total
-            whole._greatest = max(whole._greatest, part._greatest)
+            whole._max_us = max(whole._max_us, part._max_us)
             whole._counts.update(part._counts)
         return whole
 
     def nearest_ranks(self, percents: Iterable[float]) -> list[int]:
         """Return nearest-rank percentiles as bucket upper bounds, capped at the maximum. Raises ValueError if empty."""
         found = nearest_ranks(self._counts, percents)
-        return [min(bucket + (1 << _bucket_width_log2(bucket)) - 1, self._greatest) for bucket in found]
+        return [min(bucket + (1 << _bucket_width_log2(bucket)) - 1, self._max_us) for bucket in found]
 
     def histogram(self) -> HdrHistogram:
         return histogram_of(self._counts)

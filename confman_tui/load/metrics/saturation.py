@@ -207,7 +207,7 @@ class _SaturatedPeriod:
 
     @property
     def _main_local_limit(self) -> LocalLimit | None:
-        return max(self.unsent_requests, key=lambda lack: self.unsent_requests[lack], default=None)
+        return max(self.unsent_requests, key=lambda local: self.unsent_requests[local], default=None)
 
     def _reason(self, limit: GeneratorLimit) -> str:
         if limit is GeneratorLimit.LACK:
@@ -251,7 +251,7 @@ def _format_percent(share: float) -> str:
 def _advice(
     limit: GeneratorLimit, plan: RunPlan, workers: int, cores: int, machine_is_full: bool, has_tui: bool, first: str
 ) -> str:
-    less = "a lower --rate" if plan.rate is not None else "fewer users" if plan.users > 1 else ""
+    less_load = "a lower --rate" if plan.rate is not None else "fewer users" if plan.users > 1 else ""
     elsewhere = "workers on other machines (confman-tui worker)"
     if first:
         pass
@@ -265,8 +265,8 @@ def _advice(
     elif limit is GeneratorLimit.WORKER:
         first = f"--workers {workers + 1}" if workers < cores else elsewhere
     else:
-        first = "" if less else elsewhere
-    return ", or ".join(part for part in (first, less) if part)
+        first = "" if less_load else elsewhere
+    return ", or ".join(part for part in (first, less_load) if part)
 
 
 class GeneratorBoundDetector:

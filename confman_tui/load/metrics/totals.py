@@ -33,7 +33,7 @@ _RECENT_SECONDS = 3
 _RUN_PERCENTS = (50.0, 90.0, 95.0, 99.0, 99.9, 99.99)
 
 
-class _Sums:
+class _CountSums:
     """The sums of several seconds' counts. Latencies are stored per node and operation, and merged on demand."""
 
     def __init__(self) -> None:
@@ -61,8 +61,8 @@ class _Sums:
         add_counts(self.failures, second.failures)
         self.schedule_lag_s = max(self.schedule_lag_s, second.schedule_lag_s)
 
-    def merged(self, other: _Sums) -> _Sums:
-        whole = _Sums()
+    def merged(self, other: _CountSums) -> _CountSums:
+        whole = _CountSums()
         for part in (self, other):
             for key, counts in part.latencies.items():
                 whole.latencies[key] = LatencyCounts.merged(whole.latencies[key], counts)
@@ -113,9 +113,9 @@ class RunTotals:
     def __init__(self, started: float, warmup_s: float = 0.0) -> None:
         self._started = started
         self._warmup_s = warmup_s
-        self._opening = _Sums()
+        self._opening = _CountSums()
         """The warm-up, or else the first seconds."""
-        self._rest = _Sums()
+        self._rest = _CountSums()
         self._opening_ends = started + (warmup_s or OPENING_S)
         self._opening_counted_until = started
         self._open_loop = False

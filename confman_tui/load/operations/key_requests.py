@@ -76,10 +76,10 @@ class _Delete(Mutation):
 
     def __init__(self, system: System, namespace: str, key: str) -> None:
         super().__init__(namespace, key, system.delete(namespace, key), NO_VALUE)
-        self._confirms = getattr(system, "is_deleted", None)
+        self._is_deleted = getattr(system, "is_deleted", None)
 
     def is_in(self, body: bytes | None) -> bool:
-        return self._confirms is None or self._confirms(body or b"")
+        return self._is_deleted is None or self._is_deleted(body or b"")
 
     def expects(self, outcome: Outcome, body: bytes) -> bool:
         if outcome.meaning is Meaning.MISSING:

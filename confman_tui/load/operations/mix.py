@@ -12,7 +12,7 @@ from confman_tui.load.operations.reads_and_writes import WriteMaker
 from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.interface import Read, Request
-from confman_tui.workloads.keyspace import weighted
+from confman_tui.workloads.keyspace import weighted_chooser
 
 
 class PreparedRequest(Protocol):
@@ -51,5 +51,5 @@ def weighted_mix(makers: Mapping[OperationKind, RequestFactory], mix: Mapping[Op
     chosen = [makers[kind] for kind in mix]
     if len(chosen) == 1:
         return chosen[0]
-    draw = weighted(chosen, mix.values())
+    draw = weighted_chooser(chosen, mix.values())
     return lambda: draw()()

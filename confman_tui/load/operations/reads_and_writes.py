@@ -14,7 +14,7 @@ from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import KnownValue, Read, Request, Writer
 from confman_tui.workloads.data.seeded_values import seeded_value
-from confman_tui.workloads.keyspace import weighted
+from confman_tui.workloads.keyspace import weighted_chooser
 
 _MAX_TOTAL_COMPARED_BYTES = 32 * 1024 * 1024
 """The memory for expected values. Beyond it, only the beginning and the length of each value are compared."""
@@ -95,7 +95,7 @@ class WriteMaker:
         self._sequence = 0
         sizes = plan.workload.sizes(plan.payload_bytes)
         makers = [payload_factory(plan.payload_kind, size) for size in sizes]
-        draw = weighted(makers, sizes.values())
+        draw = weighted_chooser(makers, sizes.values())
         self.payload = makers[0] if len(makers) == 1 else lambda digits: draw()(digits)
         self._encoded = system.encoded
         self._computes_digests = digests

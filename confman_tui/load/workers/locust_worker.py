@@ -147,8 +147,8 @@ class LocustWorker(WorkerRunner):
 
     def _on_message(self, msg: Any, **_: Any) -> None:
         match msg.data:
-            case ClockResponse(asked, at):
-                self.offset.add_reading(asked, at, now())
+            case ClockResponse(sent, at):
+                self.offset.add_reading(sent, at, now())
             case PrepareRun() as prepared:
                 self._prepare(prepared)
             case BeginRun(started) if self.run is not None:
@@ -162,12 +162,12 @@ class LocustWorker(WorkerRunner):
                 self.run.stop(within_s)
 
     def sync_clock(self) -> None:
-        asked = 0
+        sent = 0
         while not self.offset.is_exact:
             with contextlib.suppress(RPCError):
                 self.send(ClockRequest(now()))
-            asked += 1
-            gevent.sleep(_INITIAL_CLOCK_SYNC_EVERY_S if asked < _INITIAL_CLOCK_SYNCS else _CLOCK_SYNC_EVERY_S)
+            sent += 1
+            gevent.sleep(_INITIAL_CLOCK_SYNC_EVERY_S if sent < _INITIAL_CLOCK_SYNCS else _CLOCK_SYNC_EVERY_S)
 
     def _refuse_unlisted_nodes(self, targets: Targets, run: int) -> bool:
         """Refuse the run and return True if the targets include a node outside this worker's ``--nodes``."""

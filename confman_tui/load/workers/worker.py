@@ -97,7 +97,7 @@ def serve_master(options: WorkerConfig, print_status: Callable[[str], None] = la
 
 
 def _run_until_exit(environment: Any, runner: LocustWorker, options: WorkerConfig) -> str:
-    environment.events.report_to_master.add_listener(lambda client_id, data: _leave_warmup_out(runner, data))
+    environment.events.report_to_master.add_listener(lambda client_id, data: _drop_warmup_stats(runner, data))
     environment.events.heartbeat_received.add_listener(
         lambda client_id, timestamp, **_: setattr(runner, "last_message_at", now())
     )
@@ -128,7 +128,7 @@ def _run_until_exit(environment: Any, runner: LocustWorker, options: WorkerConfi
     return runner.exit_reason or "the master has ended"
 
 
-def _leave_warmup_out(runner: LocustWorker, data: dict[str, Any]) -> None:
+def _drop_warmup_stats(runner: LocustWorker, data: dict[str, Any]) -> None:
     run = runner.run
     if run is not None and not run.warmup_over:
         nothing = RequestStats()

@@ -47,9 +47,9 @@ def run_compare(settings: Settings) -> tuple[str, int]:
     if settings.fail_on == "worse":
         if worse := worse_metrics_text(comparisons):
             reasons.append(ExitReason(EXIT_WORSE, f"worse: {worse}"))
-        unsaid = [one.name for one in comparisons if one.with_verdict(ComparisonVerdict.TOO_FEW)]
-        if unsaid and not worse:
-            _print_error(f"--fail-on worse: too few runs to check every metric of {', '.join(unsaid)}")
+        unchecked = [one.name for one in comparisons if one.with_verdict(ComparisonVerdict.TOO_FEW)]
+        if unchecked and not worse:
+            _print_error(f"--fail-on worse: too few runs to check every metric of {', '.join(unchecked)}")
     for reason in reasons:
         _print_error(f"{reason.text} (exit code {reason.code})")
     return text, exit_code_of(reasons)
@@ -126,14 +126,14 @@ def _repeats_and_steps(families: Families, run: Manifest) -> Iterator[Manifest]:
         yield from families.repeats(step)
 
 
-def sides_of(store: RunStore, words: Sequence[str]) -> tuple[tuple[StoredRun, ...], tuple[StoredRun, ...]]:
+def sides_of(store: RunStore, args: Sequence[str]) -> tuple[tuple[StoredRun, ...], tuple[StoredRun, ...]]:
     """Return the old and the new runs that ``A B`` or ``A..B`` names; raises UsageError."""
-    if len(words) == 2:
-        return _find_by_id_or_label(store, words[0]), _find_by_id_or_label(store, words[1])
-    if len(words) != 1 or SIDE_SEPARATOR not in words[0]:
+    if len(args) == 2:
+        return _find_by_id_or_label(store, args[0]), _find_by_id_or_label(store, args[1])
+    if len(args) != 1 or SIDE_SEPARATOR not in args[0]:
         raise UsageError(_USAGE)
     # a label may itself contain two dots: use the first split for which both sides exist
-    word, problems = words[0], []
+    word, problems = args[0], []
     for at in range(len(word) - 1):
         if word[at : at + 2] == SIDE_SEPARATOR:
             try:

@@ -57,7 +57,7 @@ def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: 
     """
     _validate_sides(old, new)
     before, after = _pool_runs(old), _pool_runs(new)
-    old_side, new_side = _side(before), _side(after)
+    old_side, new_side = _to_side(before), _to_side(after)
     name = _name(before, after)
     reasons = [
         *differences(before.manifests, after.manifests, old_side, new_side),
@@ -83,12 +83,12 @@ def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: 
     if any(one.verdict is ComparisonVerdict.TOO_FEW for one in compared):
         notes.append(_too_few_runs_note(old_side, new_side))
     changed = tuple(one for one in cluster_differences(before.manifests, after.manifests) if one not in reasons)
-    failures = (*_failures("old", old), *_failures("new", new))
+    failures = (*_failed_runs_note("old", old), *_failed_runs_note("new", new))
     remarked = tuple(dict.fromkeys(notes))
     return RunComparison(name, old_side, new_side, compared, tuple(reasons), remarked, changed, failures)
 
 
-def _failures(side: str, runs: Sequence[StoredRun]) -> list[str]:
+def _failed_runs_note(side: str, runs: Sequence[StoredRun]) -> list[str]:
     failed = [run.manifest.figures.verdict for run in runs if run.manifest.figures.state == State.FAILED]
     why = one_line(", ".join(dict.fromkeys(map(label_of, failed))), 200)
     return [f"{len(failed)} of {len(runs)} {side} runs failed: {why}"] if failed else []
@@ -158,8 +158,8 @@ def _add_capacity(pooled: _Pooled, run: StoredRun) -> None:
         raise UsageError(f"{run.id} has no results: it was aborted")
     results = [point.results[0] for point in series.points]
     pooled.manifests.append(run.manifest)
-    figures = {"capacity_rps": found.rps or 0}
-    pooled.samples.append(Sample(figures, run.manifest.started, results[0].entries_before, not series.stopped_early))
+    values = {"capacity_rps": found.rps or 0}
+    pooled.samples.append(Sample(values, run.manifest.started, results[0].entries_before, not series.stopped_early))
     pooled.notes += [f"{run.id}: {found.sentence}"] * (found.is_lower_bound or not found.confirmed)
     pooled.lost += sum(one.verification.lost + one.verification.diverged for one in results if one.verification)
 
@@ -189,7 +189,7 @@ def _is_drill(pooled: _Pooled) -> bool:
     return pooled.manifests[0].kind == "drill"
 
 
-def _side(pooled: _Pooled) -> Side:
+def _to_side(pooled: _Pooled) -> Side:
     labels = {run.label for run in pooled.manifests}
     entries = [sample.entries_before for sample in pooled.samples if sample.entries_before is not None]
     return Side(

@@ -25,8 +25,8 @@ def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequenc
 def comparison_document(comparison: RunComparison) -> dict[str, Any]:
     return {
         "name": comparison.name,
-        "old": _side(comparison.old),
-        "new": _side(comparison.new),
+        "old": _side_json(comparison.old),
+        "new": _side_json(comparison.new),
         "not_comparable": list(comparison.not_comparable),
         "experiment": list(comparison.experiment),
         "summary": summary(comparison),
@@ -37,7 +37,7 @@ def comparison_document(comparison: RunComparison) -> dict[str, Any]:
     }
 
 
-def _side(side: Side) -> dict[str, Any]:
+def _side_json(side: Side) -> dict[str, Any]:
     return {
         "ids": list(side.ids),
         "label": side.label,

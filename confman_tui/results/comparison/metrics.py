@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from statistics import median
 
 from confman_tui.cluster.elections import Election
-from confman_tui.core.percentiles import is_greatest, nearest_ranks
+from confman_tui.core.percentiles import nearest_ranks, percentile_is_max
 from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.comparison.model import ComparedMetric, ComparisonUnit, SignificanceTest
@@ -38,11 +38,11 @@ _ELECTION_STEP_LABELS = {
 
 
 def _latency_metrics(kind: str) -> tuple[ComparedMetric, ...]:
-    said = f"{kind} " if kind else ""
+    prefix = f"{kind} " if kind else ""
     return tuple(
         ComparedMetric(
             name=f"{kind}_{name}_us" if kind else f"{name}_us",
-            label=said + _PERCENTILE_LABELS.get(name, name),
+            label=prefix + _PERCENTILE_LABELS.get(name, name),
             unit=ComparisonUnit.MICROSECONDS,
             min_change=MIN_CHANGE if name == "p50" else MIN_TAIL_CHANGE,
             weight=1.0 if name in ("p50", "p99") else SECONDARY_WEIGHT,
@@ -99,7 +99,7 @@ def run_sample(result: ScenarioResult) -> Sample:
     """Return the sample of the result's latest run."""
     outcome = result.outcome
     elections = [one for one in result.elections if outcome.started - result.warmup_s <= one.origin <= outcome.ended]
-    figures = {
+    values = {
         "rps": outcome.rps,
         STALL.name: outcome.client_stall_s,
         "failed": _share(outcome.failures, outcome.requests),
@@ -107,7 +107,7 @@ def run_sample(result: ScenarioResult) -> Sample:
         **_read_write_latencies(outcome),
         **_election_medians(elections),
     }
-    return Sample(figures, outcome.started, _none_if_negative(result.entries_before), not outcome.stopped_early)
+    return Sample(values, outcome.started, _none_if_negative(result.entries_before), not outcome.stopped_early)
 
 
 def repetition_samples(result: ScenarioResult) -> tuple[Sample, ...]:
@@ -119,7 +119,7 @@ def repetition_samples(result: ScenarioResult) -> tuple[Sample, ...]:
 
 def _repetition_sample(result: ScenarioResult, run: Repetition) -> Sample:
     first, last = run.started - result.warmup_s, run.started + run.duration_s
-    figures: dict[str, float | None] = {
+    values: dict[str, float | None] = {
         "rps": run.rps,
         STALL.name: run.client_stall_s,
         "failed": _share(run.failures, run.requests),
@@ -128,9 +128,9 @@ def _repetition_sample(result: ScenarioResult, run: Repetition) -> Sample:
         **_election_medians([one for one in result.elections if first <= one.origin <= last]),
     }
     for name in ("p95", "p99"):
-        greatest = is_greatest(_PERCENTILES[name], run.requests - run.failures)
-        figures[f"{name}_us"] = None if greatest else getattr(run, f"{name}_us")
-    return Sample(figures, run.started, _none_if_negative(run.entries_before), not run.stopped_early)
+        greatest = percentile_is_max(_PERCENTILES[name], run.requests - run.failures)
+        values[f"{name}_us"] = None if greatest else getattr(run, f"{name}_us")
+    return Sample(values, run.started, _none_if_negative(run.entries_before), not run.stopped_early)
 
 
 def round_sample(round_: DrillRound, started: float, entries_before: int | None) -> Sample:
@@ -140,17 +140,17 @@ def round_sample(round_: DrillRound, started: float, entries_before: int | None)
 def _overall_latencies(outcome: RunOutcome) -> dict[str, float | None]:
     """Return the percentiles, with None for those that equal the maximum because of too few requests."""
     ok = outcome.reads_ok + outcome.writes_ok
-    figures: dict[str, float | None] = {
-        f"{name}_us": None if is_greatest(percent, ok) else getattr(outcome, f"{name}_us")
+    values: dict[str, float | None] = {
+        f"{name}_us": None if percentile_is_max(percent, ok) else getattr(outcome, f"{name}_us")
         for name, percent in _PERCENTILES.items()
     }
-    return {**figures, "max_us": outcome.max_us}
+    return {**values, "max_us": outcome.max_us}
 
 
 def _read_write_latencies(outcome: RunOutcome) -> dict[str, float | None]:
     if not (outcome.reads_ok and outcome.writes_ok and outcome.read_histogram and outcome.write_histogram):
         return {}
-    figures: dict[str, float | None] = {}
+    values: dict[str, float | None] = {}
     for kind, text in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
         try:
             slots = decode_buckets(text)
@@ -161,9 +161,9 @@ def _read_write_latencies(outcome: RunOutcome) -> dict[str, float | None]:
             return {}
         found = nearest_ranks(slots, _PERCENTILES.values())
         for (name, percent), value in zip(_PERCENTILES.items(), found, strict=True):
-            figures[f"{kind}_{name}_us"] = None if is_greatest(percent, sum(slots.values())) else value
-        figures[f"{kind}_max_us"] = max(slots)
-    return figures
+            values[f"{kind}_{name}_us"] = None if percentile_is_max(percent, sum(slots.values())) else value
+        values[f"{kind}_max_us"] = max(slots)
+    return values
 
 
 def _election_medians(elections: list[Election]) -> dict[str, float | None]:

@@ -78,17 +78,17 @@ class MetricComparison:
     @property
     def change(self) -> float | None:
         """`shift` relative to the old value (0.03 is 3 % more; None if that is 0), or `shift` itself for a share."""
-        return self._share(self.shift)
+        return self._as_change(self.shift)
 
     @property
     def change_low(self) -> float | None:
-        return self._share(self.shift_low)
+        return self._as_change(self.shift_low)
 
     @property
     def change_high(self) -> float | None:
-        return self._share(self.shift_high)
+        return self._as_change(self.shift_high)
 
-    def _share(self, shift: float | None) -> float | None:
+    def _as_change(self, shift: float | None) -> float | None:
         if shift is None or not self.metric.is_relative:
             return shift
         # a wide interval may begin below zero, where no value can be

@@ -26,13 +26,13 @@ NOT_COMPARABLE = "NOT COMPARABLE, compared anyway"
 
 def comparison_text(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
     """Return a table per comparison, at most 100 columns wide, then the problems and a legend."""
-    blocks = [_block(one) for one in comparisons]
+    blocks = [_text_block(one) for one in comparisons]
     if problems:
         blocks.append("\n".join(map(wrapped, problems)))
     return "\n\n".join([*blocks, "\n".join(map(wrapped, LEGEND))])
 
 
-def _block(comparison: RunComparison) -> str:
+def _text_block(comparison: RunComparison) -> str:
     return "\n".join([*map(wrapped, intro_lines(comparison)), comparison_table(comparison).text()])
 
 

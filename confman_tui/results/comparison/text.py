@@ -94,7 +94,7 @@ def _tail_only_remark(comparison: RunComparison) -> str:
         ]
         if middle is not None and middle.verdict is ComparisonVerdict.NO_DIFFERENCE and tail:
             found.append(f"{median} shows no difference, the tail does")
-    return "".join(f"; {words}" for words in found)
+    return "".join(f"; {text}" for text in found)
 
 
 def side_text(name: str, side: Side) -> str:

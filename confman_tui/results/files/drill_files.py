@@ -108,11 +108,13 @@ def save_drill(
     document = drill_document(ended, cluster, tier)
     cells = [{name: row[name] for name in _COLUMNS} for row in document["rounds"]]
     table = write_rows(directory / f"{tier}-drill_rounds.csv", _COLUMNS, cells)
-    rounds = [{**row, **_details(held)} for row, held in zip(document["rounds"], ended.rounds, strict=True)]
+    rounds = [
+        {**row, **_fields_to_restore(round_)} for row, round_ in zip(document["rounds"], ended.rounds, strict=True)
+    ]
     return table, write_json(directory / f"{tier}-drill.json", {**document, "rounds": rounds})
 
 
-def _details(round_: DrillRound) -> dict[str, Any]:
+def _fields_to_restore(round_: DrillRound) -> dict[str, Any]:
     fault, election = round_.fault, round_.election
     return {
         "total": round_.total,

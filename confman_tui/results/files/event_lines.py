@@ -170,23 +170,23 @@ class EventLines:
             self.damaged += 1
 
     def _unpacked_lines(self) -> Iterator[bytes]:
-        held = b""
+        pending = b""
         for piece in self._unpacked_chunks():
             if piece is None:
-                held = b""
+                pending = b""
                 self.damaged += 1
                 continue
             first, *more = piece.split(b"\n")
-            held += first
+            pending += first
             for following in more:
-                if len(held) <= MAX_LINE_BYTES:
-                    yield held
+                if len(pending) <= MAX_LINE_BYTES:
+                    yield pending
                 else:
                     self.damaged += 1
-                held = following
-            if len(held) > MAX_LINE_BYTES:
-                held = held[: MAX_LINE_BYTES + 1]
-        if held and not self.over_read_limit:
+                pending = following
+            if len(pending) > MAX_LINE_BYTES:
+                pending = pending[: MAX_LINE_BYTES + 1]
+        if pending and not self.over_read_limit:
             self.damaged += 1
 
     def _unpacked_chunks(self) -> Iterator[bytes | None]:

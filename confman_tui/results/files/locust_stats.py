@@ -33,16 +33,16 @@ def read_stats(path: Path, tier: str, scenario: str) -> ScenarioResult:
         total = next((row for row in rows if (row["Name"] or "").casefold() == _TOTAL), None)
         if total is None:
             raise ValueError("has no row Aggregated, so it is not complete")
-        return _result(path, tier, scenario, total, [row for row in rows if row is not total])
+        return _build_result(path, tier, scenario, total, [row for row in rows if row is not total])
     except OSError as error:
         raise ResultsError(f"{path} can't be read: {os_error_text(error)}") from error
     except (ValueError, OverflowError) as error:
         raise ResultsError(f"{path} {error}; it is left out") from error
 
 
-def _result(path: Path, tier: str, scenario: str, total: Row, rows: Sequence[Row]) -> ScenarioResult:
-    requests, failures = _count(total, "Request Count"), _count(total, "Failure Count")
-    rate = _number(total, "Requests/s")
+def _build_result(path: Path, tier: str, scenario: str, total: Row, rows: Sequence[Row]) -> ScenarioResult:
+    requests, failures = _parse_count(total, "Request Count"), _parse_count(total, "Failure Count")
+    rate = _parse_number(total, "Requests/s")
     lasted = requests / rate if rate > 0 else 0.0
     ended = path.stat().st_mtime
     served = {kind: 0 for kinds in _READ_AND_WRITE_METHODS for kind in kinds}
@@ -50,13 +50,13 @@ def _result(path: Path, tier: str, scenario: str, total: Row, rows: Sequence[Row
         kind = (row["Type"] or "").upper()
         if kind not in served:
             raise ValueError(f"has the type '{one_line(kind, 40)}', which is not an HTTP method")
-        served[kind] += _count(row, "Request Count") - _count(row, "Failure Count")
+        served[kind] += _parse_count(row, "Request Count") - _parse_count(row, "Failure Count")
     reads_ok, writes_ok = (sum(served[kind] for kind in kinds) for kinds in _READ_AND_WRITE_METHODS)
 
     def latency(column: str) -> int | None:
         if total.get(column) in (None, "", "N/A") or requests == failures:
             return None
-        return round(_number(total, column) * 1000)
+        return round(_parse_number(total, column) * 1000)
 
     outcome = RunOutcome(
         started=ended - lasted,
@@ -97,7 +97,7 @@ def _result(path: Path, tier: str, scenario: str, total: Row, rows: Sequence[Row
     )
 
 
-def _number(row: Row, column: str) -> float:
+def _parse_number(row: Row, column: str) -> float:
     text = row[column]
     try:
         number = float(text or "")
@@ -108,5 +108,5 @@ def _number(row: Row, column: str) -> float:
     return number
 
 
-def _count(row: Row, column: str) -> int:
-    return int(_number(row, column))
+def _parse_count(row: Row, column: str) -> int:
+    return int(_parse_number(row, column))

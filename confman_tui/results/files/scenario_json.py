@@ -205,8 +205,8 @@ def _first_seconds(result: ScenarioResult) -> dict[str, Any] | None:
         return None
     document = to_json(first, 3)
     requests = document.pop("ok") + first.failures
-    figures = {"requests": requests, "rps": rounded(first.rps, 3), "matters": first_seconds_differ(result)}
-    return {**document, "seconds": rounded(first.seconds), **figures}
+    derived = {"requests": requests, "rps": rounded(first.rps, 3), "matters": first_seconds_differ(result)}
+    return {**document, "seconds": rounded(first.seconds), **derived}
 
 
 def _first_seconds_fields(document: Mapping[str, Any]) -> dict[str, Any]:

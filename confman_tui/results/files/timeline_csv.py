@@ -46,8 +46,8 @@ _NODE_METRICS = (
 
 def _columns(nodes: Sequence[str]) -> list[str]:
     causes = [f"failed_{cause}" for cause in Cause]
-    states, sent, cpu = ([f"{figure} {short_node(node)}" for node in nodes] for figure in ("state", "sent", "cpu"))
-    metrics = [f"{figure} {short_node(node)}" for figure in _NODE_METRICS for node in nodes]
+    states, sent, cpu = ([f"{metric} {short_node(node)}" for node in nodes] for metric in ("state", "sent", "cpu"))
+    metrics = [f"{metric} {short_node(node)}" for metric in _NODE_METRICS for node in nodes]
     return [*_BEFORE_CAUSES, *causes, *_AFTER_CAUSES, *_OPEN_LOOP, *states, *sent, *_GENERATOR, *cpu, *metrics]
 
 
@@ -111,7 +111,7 @@ class TimelineWriter:
             cpu = generator.node_cpu.items()
             cells.update({f"cpu {short_node(node)}": _format_gauge("cpu", share) for node, share in cpu})
         for node, activity in (metrics or {}).items():
-            cells.update({f"{figure} {short_node(node)}": value for figure, value in _node_cells(activity).items()})
+            cells.update({f"{metric} {short_node(node)}": value for metric, value in _node_cells(activity).items()})
         self._write([cells.get(name) for name in self._columns])
 
     def _write(self, row: Sequence[object]) -> None:

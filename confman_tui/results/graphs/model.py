@@ -45,8 +45,8 @@ class Axis:
     @classmethod
     def log_around(cls, values: Sequence[float]) -> Axis:
         """Return a logarithmic ms axis with round ends, at least a decade long, that covers all positive values."""
-        held = [value for value in values if value > 0 and math.isfinite(value)] or [1.0]
-        low, high = log_floor(min(held) * 0.98), log_ceil(max(held))
+        valid = [value for value in values if value > 0 and math.isfinite(value)] or [1.0]
+        low, high = log_floor(min(valid) * 0.98), log_ceil(max(valid))
         return cls(low, high if high / low >= 10 else log_ceil(low * 10), log=True, unit=AxisUnit.MILLISECONDS)
 
     def position(self, value: float) -> float:

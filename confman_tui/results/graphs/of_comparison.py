@@ -24,7 +24,7 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
     is_drill = comparison.old.sample_kind == "round"
     names = _GRAPHED + _GRAPHED_IF_REPEATED * (max(comparison.old.runs, comparison.new.runs) > 1)
     bars = [
-        _bars(one, sides)
+        _bar_graph(one, sides)
         for one in filter(None, map(comparison.metric, names))
         if is_drill or max(*one.old_values, *one.new_values, 0.0) > one.metric.floor
     ]
@@ -32,7 +32,7 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
     return [*bars, *filter(None, (percentile_graph(latencies), histogram_graph(latencies, bins)))]
 
 
-def _bars(compared: MetricComparison, sides: list[tuple[str, str, Side]]) -> Graph:
+def _bar_graph(compared: MetricComparison, sides: list[tuple[str, str, Side]]) -> Graph:
     metric, unit, counted = compared.metric, DISPLAY_UNITS[compared.metric.unit], sides[0][2].sample_kind
     scale = 1000 if metric.unit is ComparisonUnit.MICROSECONDS else 1
     average = "mean" if metric.method is SignificanceTest.WELCH else "median"

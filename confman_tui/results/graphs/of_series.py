@@ -25,8 +25,8 @@ def series_graphs(series: RunSeries) -> list[Graph]:
     if series.kind is SeriesKind.ENTRIES:
         return [graph for name in series.scenarios if (graph := _latency_by_key_count(series, name)) is not None]
     name = series.scenarios[0]
-    rates = _lines(series, name, (("ok", "rps"),))
-    latencies = _lines(series, name, _LATENCIES)
+    rates = _metric_lines(series, name, (("ok", "rps"),))
+    latencies = _metric_lines(series, name, _LATENCIES)
     knee = knee_of(series)
     label = "" if knee is None else value_label(series.kind, knee.value)
     marks = () if knee is None else (Mark(knee.value, f"knee {label}", "knee", shorter=(label,)),)
@@ -48,7 +48,7 @@ def series_graphs(series: RunSeries) -> list[Graph]:
 
 
 def _latency_by_key_count(series: RunSeries, name: str) -> Graph | None:
-    lines = _lines(series, name, _LATENCIES[:2])
+    lines = _metric_lines(series, name, _LATENCIES[:2])
     if not lines:
         return None
     axis, fitted = _x_axis(series), slope_of(series, name)
@@ -97,7 +97,7 @@ def _y_limit(lines: Sequence[Line]) -> float:
     return max(line, min(ranges, 1.4 * line))
 
 
-def _lines(series: RunSeries, name: str, measures: Sequence[tuple[str, str]]) -> tuple[Line, ...]:
+def _metric_lines(series: RunSeries, name: str, measures: Sequence[tuple[str, str]]) -> tuple[Line, ...]:
     found: list[Line] = []
     for role, measure in measures:
         points: list[Point] = []

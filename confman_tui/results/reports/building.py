@@ -37,38 +37,40 @@ from confman_tui.results.timeline.run_timeline import (
 def report_of(data: RunData) -> RunReport:
     result, name = data.result, data.run_timeline.member_name
     elections = _elections(data)
-    story = time_chart_data(data.timeline, data.run_timeline, _outages(data), _incidents(data))
+    chart = time_chart_data(data.timeline, data.run_timeline, _outages(data), _incidents(data))
     verification = merge_verifications(one.verification for one in data.results) or getattr(
         data.drill, "verification", None
     )
     thresholds = _thresholds(data)
     verdict = data.verdict
     started = result.outcome.started if result is not None else data.started
-    happened = incidents_table(_incidents(data), story.origin) if story is not None and story.rows else NO_TABLE
-    said = ": ".join(filter(None, (verdict_prefix(verdict), data.monitoring_headline)))
-    said += f"; at the last spurious one, {why}" if (why := data.run_timeline.watched.last_spurious_evidence) else ""
+    happened = incidents_table(_incidents(data), chart.origin) if chart is not None and chart.rows else NO_TABLE
+    summary = ": ".join(filter(None, (verdict_prefix(verdict), data.monitoring_headline)))
+    summary += f"; at the last spurious one, {why}" if (why := data.run_timeline.watched.last_spurious_evidence) else ""
     about = [
         "" if started is None else clock_time(started, "%Y-%m-%d %H:%M"),
         cluster_text(data),
         f"tier {one_line(result.tier, 20)}" if result is not None else "",
     ]
     return RunReport(
-        name=_name(data),
+        name=_report_name(data),
         id=one_line(data.id, 120),
         label=one_line(data.label, 120),
-        about=tuple(words for words in about if words),
+        about=tuple(text for text in about if text),
         verdict=str(verdict),
         tone=TONES[verdict.state],
-        headline=one_line(headline(data.ended) if data.ended is not None else said, 600),
+        headline=one_line(headline(data.ended) if data.ended is not None else summary, 600),
         facts=_summary_tiles(data, elections, verification),
         warnings=tuple(warnings_of(data)),
-        findings=_findings(data),
+        findings=_timed_findings(data),
         thresholds=tables.thresholds_table(thresholds),
         series=data.series,
-        story=story,
+        story=chart,
         result=result,
         measured=elections,
-        wide_tables=[*filter(None, (*_steps_and_rounds(data), elections_table(elections, name), *_health(data)))],
+        wide_tables=[
+            *filter(None, (*_steps_and_rounds(data), elections_table(elections, name), *_health_tables(data)))
+        ],
         tables=[
             *filter(None, (happened, tables.verification_table(verification, name), *_metric_tables(result, name)))
         ],
@@ -77,7 +79,7 @@ def report_of(data: RunData) -> RunReport:
     )
 
 
-def _findings(data: RunData) -> tuple[Finding, ...]:
+def _timed_findings(data: RunData) -> tuple[Finding, ...]:
     """Return the findings, adding the run's start time to evidence that earlier releases saved without it."""
     found, result = findings_of(data.ended) if data.ended is not None else (), data.result
     if result is None or len(result.repeats) > 1:
@@ -85,7 +87,7 @@ def _findings(data: RunData) -> tuple[Finding, ...]:
     return tuple(one.timed_from(result.outcome.started - result.warmup_s) for one in found)
 
 
-def _health(data: RunData) -> list[Table]:
+def _health_tables(data: RunData) -> list[Table]:
     record = data.run_timeline.watched.health
     if record.latest is None:
         return []
@@ -114,7 +116,7 @@ def _metric_tables(result: ScenarioResult | None, name: NodeNamer) -> list[Table
     return [operations_table(result), tables.latency_table(result), failed, *others]
 
 
-def _name(data: RunData) -> str:
+def _report_name(data: RunData) -> str:
     if data.series is not None:
         return one_line(data.series.title, 120)
     if data.drill is not None:
@@ -160,10 +162,10 @@ def _outages(data: RunData) -> tuple[Outage, ...]:
 def _incidents(data: RunData) -> Sequence[Incident]:
     if data.result is not None:
         return incidents_of(data.result, data.run_timeline.member_name)
-    account, name = data.run_timeline, data.run_timeline.member_name
-    found = [Incident(fault.at, IncidentKind.FAULT, fault_text(fault, name)) for fault in account.faults]
-    found += membership_incidents(account.watched.member_changes)
-    found += cluster_incidents(account.elections, _outages(data), account.returns, name)
+    timeline, name = data.run_timeline, data.run_timeline.member_name
+    found = [Incident(fault.at, IncidentKind.FAULT, fault_text(fault, name)) for fault in timeline.faults]
+    found += membership_incidents(timeline.watched.member_changes)
+    found += cluster_incidents(timeline.elections, _outages(data), timeline.returns, name)
     return sorted(found, key=lambda one: one.at)
 
 
@@ -231,8 +233,8 @@ def _lost_writes_tile(verification: Verification | None) -> tuple[SummaryTile, .
         return ()
     read = f"of {v.acknowledged:,} acknowledged" + (f", read from {v.nodes_read} of {v.nodes} nodes" if v.nodes else "")
     if v.failed:
-        words = [f"{count:,} {word}" for word, count in _violation_counts(v)[1:] if count]
-        return (SummaryTile("Writes lost", f"{v.lost:,}", "", "; ".join([read, *words]), "bad"),)
+        text = [f"{count:,} {word}" for word, count in _violation_counts(v)[1:] if count]
+        return (SummaryTile("Writes lost", f"{v.lost:,}", "", "; ".join([read, *text]), "bad"),)
     if not v.conclusive:
         return (SummaryTile("Writes lost", "inconclusive", "", read, "warn" if v.inconclusive else "plain"),)
     return (SummaryTile("Writes lost", "0", "", read, "good"),)

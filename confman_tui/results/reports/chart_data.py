@@ -66,17 +66,17 @@ class TimeChartData:
 
 
 def time_chart_data(
-    timeline: Timeline, account: RunTimeline, outages: Sequence[Outage], happened: Sequence[Incident]
+    timeline: Timeline, events: RunTimeline, outages: Sequence[Outage], happened: Sequence[Incident]
 ) -> TimeChartData | None:
     """Build the chart data; None if no times are known. Without events, node states come from the per-second rows."""
     rows = timeline.rows
-    roles = account.roles if account.roles.nodes else _roles_from_rows(rows)
-    origin, end = (rows[0].at, rows[-1].end) if rows else (account.watched.began, roles.known_until)
+    roles = events.roles if events.roles.nodes else _roles_from_rows(rows)
+    origin, end = (rows[0].at, rows[-1].end) if rows else (events.watched.began, roles.known_until)
     if origin is None or end is None or end <= origin:
         return None
     # a repeated run's result also has the incidents of earlier repeats
     since = origin - _BEFORE_S
-    gaps = tuple(_downtime_span(outage, origin, end, account.member_name) for outage in outages if outage.start > since)
+    gaps = tuple(_downtime_span(outage, origin, end, events.member_name) for outage in outages if outage.start > since)
     writes = [Lane("writes", gaps)] if any(row.writes_ok for row in rows) or gaps else []
     step = max(1, ceil(len(rows) / MAX_ROWS_DRAWN))
     return TimeChartData(
@@ -84,12 +84,12 @@ def time_chart_data(
         length_s=end - origin,
         rows=rows if step == 1 else tuple(merge_rows(rows[at : at + step]) for at in range(0, len(rows), step)),
         row_s=step,
-        lanes=(*_lanes(roles, origin, end, account.member_name), *writes),
+        lanes=(*_lanes(roles, origin, end, events.member_name), *writes),
         gaps=gaps,
         flags=tuple(Mark(one.at - origin, one_line(one.text, 200), one.kind) for one in happened if one.at > since),
         warmup_s=sum(row.seconds for row in rows if row.warmup),
-        streams=tuple(account.streams),
-        name=account.member_name,
+        streams=tuple(events.streams),
+        name=events.member_name,
     )
 
 

@@ -46,18 +46,18 @@ def run_report(settings: Settings) -> tuple[str, int]:
     else:
         runs = tuple({run.folder.resolve(): run for run in map(store.find, settings.words)}.values())
         text = report_text(store, runs, format, anyway=settings.anyway)
-    said = [text.rstrip("\n")]
+    lines = [text.rstrip("\n")]
     if settings.output != STDOUT and (settings.output is not None or format == HTML):
-        said = [f"report: {save(text, store, runs, format, settings.output)}"]
+        lines = [f"report: {save(text, store, runs, format, settings.output)}"]
     elif isinstance(sys.stdout, TextIOWrapper) and not sys.stdout.isatty():
         sys.stdout.reconfigure(encoding="utf-8", errors=sys.stdout.errors)  # as the document says of itself
     if format == MARKDOWN and append_summary(text, os.environ) and settings.output is not None:
-        said.append(f"report: appended to {STEP_SUMMARY}")
-    return "\n".join(said), EXIT_OK
+        lines.append(f"report: appended to {STEP_SUMMARY}")
+    return "\n".join(lines), EXIT_OK
 
 
-def _names_two_sides(store: RunStore, words: Sequence[str]) -> bool:
+def _names_two_sides(store: RunStore, args: Sequence[str]) -> bool:
     """Return whether the arguments are two labels or ``A..B``, as opposed to a path such as ``../run``."""
-    if len(words) == 2:
-        return all(map(store.labelled, words))
-    return len(words) == 1 and SIDE_SEPARATOR in words[0] and not os.path.isdir(words[0])  # noqa: PTH112 (Path raises for a long name)
+    if len(args) == 2:
+        return all(map(store.labelled, args))
+    return len(args) == 1 and SIDE_SEPARATOR in args[0] and not os.path.isdir(args[0])  # noqa: PTH112 (Path raises for a long name)

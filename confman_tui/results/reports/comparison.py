@@ -56,7 +56,7 @@ def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[s
         summaries=tuple(map(summary, comparisons)),
         warnings=tuple(one_line(text, 600) for text in dict.fromkeys((*warnings, *problems))),
         parts=tuple(parts),
-        runs=_runs(comparisons) if comparisons else NO_TABLE,
+        runs=_runs_table(comparisons) if comparisons else NO_TABLE,
     )
 
 
@@ -79,7 +79,7 @@ def _what_differed(comparison: RunComparison) -> Table:
     return Table("What differed", ("", "old", "new", "kind") if rows else (), rows, notes, 4, tones)
 
 
-def _runs(comparisons: Sequence[RunComparison]) -> Table:
+def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
     sides = [pair for one in comparisons for pair in (("old", one.old), ("new", one.new))]
     runs = {run.id: (word, run.figures) for word, side in sides for run in side.manifests}
     rows = [(id, word, label_of(one.state), ", ".join(map(label_of, one.reasons))) for id, (word, one) in runs.items()]

@@ -37,10 +37,10 @@ def section_of(document: Mapping[str, Any], name: str) -> Mapping[str, Any]:
 
 def nodes_of(data: RunData) -> list[str]:
     nodes = section_of(data.document, "cluster").get("nodes")
-    held = [node for node in nodes if isinstance(node, str)] if isinstance(nodes, list | tuple) else []
-    if not held and data.result is not None:
-        held = [node.node for node in data.result.outcome.by_node]
-    return [one_line(node, 120) for node in held[:9]]
+    urls = [node for node in nodes if isinstance(node, str)] if isinstance(nodes, list | tuple) else []
+    if not urls and data.result is not None:
+        urls = [node.node for node in data.result.outcome.by_node]
+    return [one_line(node, 120) for node in urls[:9]]
 
 
 def _system(data: RunData) -> str:

@@ -172,7 +172,7 @@ def draw_lanes(
         )
         following = [*(span.start_s for span in lane.spans[1:]), x.high]
         for span, next_s in zip(lane.spans, following, strict=False):
-            inside.append(_block(span, x, y))
+            inside.append(_span_rect(span, x, y))
             if span.label:
                 texts.append(_label(span, next_s, x, left, TOP + y + 15))
     whole = _frame(title, x, height, inside, around, left, texts)
@@ -180,7 +180,7 @@ def draw_lanes(
     return SvgChart(title, about, tuple((colour(kind), word) for kind, word in legend.items() if kind in kinds), whole)
 
 
-def _block(span: Span, x: Axis, y: float) -> Markup:
+def _span_rect(span: Span, x: Axis, y: float) -> Markup:
     start = x.position(span.start_s) * WIDTH
     size = {"width": max(x.position(span.end_s) * WIDTH - start, 0.8), "height": _LANE_HEIGHT}
     tip = tag("title", f"{span.tip}: {clock(round(span.start_s, 3))} to {clock(round(span.end_s, 3))}")
@@ -201,8 +201,8 @@ def _flags(flags: Sequence[tuple[float, str, str]], x: Axis, left: float) -> tup
     """Return the fault labels, each in the first free row or else hidden until zoomed, and the rows' height."""
     ends = [-inf] * _FLAG_ROWS
     texts = []
-    for at_s, words, role in sorted(flags):
-        at, text = x.position(at_s) * WIDTH, f"⚑ {one_line(words, 70)}"
+    for at_s, label, role in sorted(flags):
+        at, text = x.position(at_s) * WIDTH, f"⚑ {one_line(label, 70)}"
         length = (len(text) + 2) * _LETTER_WIDTH
         turned = at + length > WIDTH + RIGHT
         start = at - length * turned

@@ -53,7 +53,7 @@ class Page:
 
 def html(reports: Sequence[RunReport], compared: ComparisonReport | None = None) -> str:
     pages = [_page(report, f"run-{number}") for number, report in enumerate(reports, 1)]
-    style, script = _file("report.css"), _file("report.js")
+    style, script = _read_asset("report.css"), _read_asset("report.js")
     names = " and ".join(dict.fromkeys(report.name for report in reports)) or (compared and compared.title)
     page = _environment().get_template("report.html.j2")
     text = page.render(
@@ -86,7 +86,7 @@ def _digest(text: str) -> str:
 @cache
 def _environment() -> jinja2.Environment:
     return jinja2.Environment(
-        loader=jinja2.FunctionLoader(_file),
+        loader=jinja2.FunctionLoader(_read_asset),
         autoescape=True,
         undefined=jinja2.StrictUndefined,
         trim_blocks=True,
@@ -94,20 +94,20 @@ def _environment() -> jinja2.Environment:
     )
 
 
-def _file(name: str) -> str:
+def _read_asset(name: str) -> str:
     return resources.files(__package__).joinpath(_FOLDER, name).read_text(encoding="utf-8")
 
 
 def _page(report: RunReport, anchor: str) -> Page:
-    story = report.story
+    chart = report.story
     return Page(
         anchor=anchor,
         report=report,
-        time=tuple(time_charts(story)) if story is not None else (),
-        data=_json(_hover_data(story)) if story is not None else Markup("null"),
+        time=tuple(time_charts(chart)) if chart is not None else (),
+        data=_json(_hover_data(chart)) if chart is not None else Markup("null"),
         evidence=tuple(filter(None, map(evidence_picture, report.findings))),
         waterfall=waterfall(report.measured, report.story.name if report.story else short_node),
-        latency=_latency_charts(_latencies(report)),
+        latency=_latency_charts(_latencies_to_plot(report)),
         series=tuple(map(draw_graph, series_graphs(report.series))) if report.series is not None else (),
     )
 
@@ -119,7 +119,7 @@ def _latency_charts(runs: Sequence[Latencies]) -> tuple[SvgChart, ...]:
     )
 
 
-def _latencies(report: RunReport) -> list[Latencies]:
+def _latencies_to_plot(report: RunReport) -> list[Latencies]:
     if report.result is None:
         return []
     outcome = report.result.outcome
@@ -137,9 +137,9 @@ def _json(value: Any) -> Markup:
     return jinja2.utils.htmlsafe_json_dumps(value, separators=(",", ":"))
 
 
-def _hover_data(story: TimeChartData) -> dict[str, Any]:
+def _hover_data(chart: TimeChartData) -> dict[str, Any]:
     """Return the tooltip data in columns, so that each name occurs only once."""
-    rows = story.rows
+    rows = chart.rows
     leaders = list(dict.fromkeys(row.leader for row in rows if row.leader is not None))
     milliseconds = {
         name: [None if us is None else round(us / 1000, 3) for row in rows for us in (getattr(row, field),)]
@@ -151,8 +151,8 @@ def _hover_data(story: TimeChartData) -> dict[str, Any]:
     ]
     marks = {index: row.marks for index, row in enumerate(rows) if row.marks}
     return {
-        "length": round(story.length_s, 3),
-        "t": [round(row.at - story.origin, 3) for row in rows],
+        "length": round(chart.length_s, 3),
+        "t": [round(row.at - chart.origin, 3) for row in rows],
         "s": [round(row.seconds, 3) for row in rows],
         "clock": [clock_time(row.at) for row in rows],
         "ok": [row.ok for row in rows],

@@ -27,7 +27,7 @@ from confman_tui.results.tables.series_table import step_value_text
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import THRESHOLD_FAILED, bare_text, short_reason, verdict_of
 
-_VERIFICATION = "acknowledged writes are kept"
+_DURABILITY_CASE = "acknowledged writes are kept"
 _PROGRAM = "confman-tui"
 _MAX_KEYS = 20
 _DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n'
@@ -55,12 +55,12 @@ def junit(runs: Sequence[RunData]) -> str:
 
 
 def _suite(run: RunData) -> TestSuite:
-    suite = TestSuite(_text(run.id or (run.result.name if run.result is not None else run.kind)))
+    suite = TestSuite(_xml_safe(run.id or (run.result.name if run.result is not None else run.kind)))
     if run.label:
-        suite.add_property("label", _text(run.label))
+        suite.add_property("label", _xml_safe(run.label))
     verdict = run.verdict
     suite.add_property("state", str(verdict.state))
-    suite.add_property("reason", _text(verdict.why))
+    suite.add_property("reason", _xml_safe(verdict.why))
     suite.add_property("exit_code", str(verdict.exit_code))
     if run.result is not None:
         outcome = run.result.outcome
@@ -71,7 +71,7 @@ def _suite(run: RunData) -> TestSuite:
             suite.add_property("p99_us", str(outcome.p99_us))
     for name, cases in _cases_by_scenario(run):
         for case in cases:
-            case.classname = f"{_PROGRAM}.{_text(name)}"
+            case.classname = f"{_PROGRAM}.{_xml_safe(name)}"
             suite.add_testcase(case)
     suite.update_statistics()
     return suite
@@ -82,12 +82,12 @@ def _cases_by_scenario(run: RunData) -> list[tuple[str, list[TestCase]]]:
         case = TestCase("elections within their thresholds")
         seen = [one.finding for one in run.run_timeline.watched.health.seen]
         alarms = [one.text for one in seen if one.kind is Problem.ALARM and one.severity is Severity.CRITICAL]
-        words = {short_reason(reason) for reason in run.verdict.reasons}
-        only_alarms = alarms and run.verdict.exit_code == EXIT_UNHEALTHY and THRESHOLD_FAILED not in words
+        reasons = {short_reason(reason) for reason in run.verdict.reasons}
+        only_alarms = alarms and run.verdict.exit_code == EXIT_UNHEALTHY and THRESHOLD_FAILED not in reasons
         if run.verdict.exit_code != EXIT_OK and not only_alarms:
             case.result = [Failure(f"{run.verdict}: {run.monitoring_headline}", run.verdict.why)]
         writable = TestCase("no alarm blocked writes")
-        writable.result = [Failure(_text(text), "alarm") for text in alarms]
+        writable.result = [Failure(_xml_safe(text), "alarm") for text in alarms]
         return [(run.kind, [case, writable] if alarms else [case])]
     if run.drill is not None:
         duration = run.result.duration_s if run.result is not None else 0.0
@@ -108,7 +108,7 @@ def _cases_by_scenario(run: RunData) -> list[tuple[str, list[TestCase]]]:
 
 def _drill_limits_case(drill: DrillEnded) -> TestCase:
     case = TestCase("every round within its limits")
-    broken = [_text(reason.text) for reason in drill.reasons if reason.code == EXIT_UNAVAILABLE]
+    broken = [_xml_safe(reason.text) for reason in drill.reasons if reason.code == EXIT_UNAVAILABLE]
     if broken:
         case.result = [Failure("; ".join(broken), "unavailable")]
     return case
@@ -117,7 +117,7 @@ def _drill_limits_case(drill: DrillEnded) -> TestCase:
 def _capacity(series: RunSeries) -> TestCase:
     """Return one case for a whole search, since some of its trials are meant to fail."""
     case, verdict = TestCase("capacity"), verdict_of(series)
-    case.system_out = _text(series.capacity.sentence if series.capacity else "")
+    case.system_out = _xml_safe(series.capacity.sentence if series.capacity else "")
     return _mark_failed(case, verdict.reasons[0]) if verdict.exit_code else case
 
 
@@ -145,20 +145,20 @@ def _checks(ended: ScenarioResult | DrillEnded) -> list[TestCase]:
 
 def _mark_failed(case: TestCase, reason: ExitReason, details: Sequence[str] = ()) -> TestCase:
     kind = Error if reason.code in (EXIT_INTERRUPTED, EXIT_INCONCLUSIVE) else Failure
-    result = kind(_text(reason.text), _text(short_reason(reason)))
-    result.text = "\n".join(map(_text, details))
+    result = kind(_xml_safe(reason.text), _xml_safe(short_reason(reason)))
+    result.text = "\n".join(map(_xml_safe, details))
     case.result = [result]
     return case
 
 
 def _finding(finding: Finding) -> TestCase:
-    case = TestCase(_text(finding.check))
-    case.system_out = _text(f"{finding.status}: {finding.summary}")
+    case = TestCase(_xml_safe(finding.check))
+    case.system_out = _xml_safe(f"{finding.status}: {finding.summary}")
     return _mark_failed(case, finding.reason, finding.evidence.notes) if finding.exit_code and finding.reason else case
 
 
 def _threshold(threshold: ThresholdResult, duration_s: float) -> TestCase:
-    case = TestCase(_text(threshold.expression), time=round(duration_s, 3))
+    case = TestCase(_xml_safe(threshold.expression), time=round(duration_s, 3))
     if threshold.failed:
         case.result = [Failure(threshold_failure_text(threshold), str(threshold.state))]
     elif threshold.state is not ThresholdState.HELD:
@@ -168,7 +168,7 @@ def _threshold(threshold: ThresholdResult, duration_s: float) -> TestCase:
 
 def _durability(v: Verification | None, finding: Finding | None) -> TestCase:
     """Return the durability case, whose name and failure types must stay: CI servers track them."""
-    case = TestCase(_VERIFICATION, time=round(v.seconds, 3) if v is not None else 0.0)
+    case = TestCase(_DURABILITY_CASE, time=round(v.seconds, 3) if v is not None else 0.0)
     if v is None or finding is None or not (finding.exit_code or v.conclusive):
         case.result = [Skipped("no writes were verified")]
     elif finding.exit_code:
@@ -179,10 +179,10 @@ def _durability(v: Verification | None, finding: Finding | None) -> TestCase:
 
 
 def _incomplete_case() -> TestCase:
-    case = TestCase(_VERIFICATION)
+    case = TestCase(_DURABILITY_CASE)
     case.result = [Error("the run was cut off: there is nothing to check", "incomplete")]
     return case
 
 
-def _text(text: str) -> str:
+def _xml_safe(text: str) -> str:
     return one_line(text, 400)

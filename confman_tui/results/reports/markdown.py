@@ -23,7 +23,7 @@ def markdown(reports: Sequence[RunReport], compared: ComparisonReport | None = N
     text = ""
     for rows in _ROW_LIMITS:
         parts = [_comparison(compared, rows)] if compared else []
-        parts += [_run(report, rows) for report in reports]
+        parts += [_run_section(report, rows) for report in reports]
         parts.append(f"<sub>confman-tui {escaped(__version__)}</sub>")
         text = "\n\n".join(part for part in parts if part) + "\n"
         if len(text.encode()) <= MAX_BYTES:
@@ -39,7 +39,7 @@ def _comparison(report: ComparisonReport, rows: int) -> str:
     return "\n\n".join([*blocks, *(as_markdown(table.first(rows)) for table in tables if table)])
 
 
-def _run(report: RunReport, rows: int) -> str:
+def _run_section(report: RunReport, rows: int) -> str:
     label = f" ({escaped(report.label)})" if report.label else ""
     about = " · ".join(escaped(words) for words in (*report.about, report.id) if words)
     blocks = [f"## {escaped(report.name)}{label}", f"**{_GLYPHS[report.tone]}{escaped(report.headline)}**", about]

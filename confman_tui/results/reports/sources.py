@@ -26,11 +26,11 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     """Read a saved run, merging in the results of its ``earlier`` repeats (``--repeat``)."""
     manifest, opened = run.manifest, open_run(run)
     result, drill, series, timeline = opened.result, opened.drill, opened.series, opened.timeline()
-    is_watch, figures = manifest.kind == "watch", manifest.figures
-    account = opened.run_timeline() if timeline.rows or is_watch else RunTimeline()
-    if result is not None and account.roles.nodes and "outages" not in (run.document("summary.json") or {}):
+    is_watch, metrics = manifest.kind == "watch", manifest.figures
+    events = opened.run_timeline() if timeline.rows or is_watch else RunTimeline()
+    if result is not None and events.roles.nodes and "outages" not in (run.document("summary.json") or {}):
         began = result.outcome.started - result.warmup_s
-        result = replace(result, outages=account.outages(began, result.outcome.ended))
+        result = replace(result, outages=events.outages(began, result.outcome.ended))
     repeated = [one for other in earlier if (one := opened.read(other.result, None)) is not None]
     result = reduce(merge_repeats, [*repeated, result]) if result is not None else None
     document = opened.read(lambda: _environment(run), _from_manifest(manifest))
@@ -39,10 +39,10 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     problems += [one_line(problem, 300) for problem in opened.problems]
     if not (result or drill or series or is_watch) and manifest.complete:
         problems.append("The run's folder holds no results.")
-    kept = Verdict(tuple(ExitReason(figures.exit_code or 0, label_of(word), word) for word in figures.reasons))
-    seen = account.watched.view
+    saved = Verdict(tuple(ExitReason(metrics.exit_code or 0, label_of(word), word) for word in metrics.reasons))
+    seen = events.watched.view
     if is_watch and manifest.ended:
-        account.extend_to(manifest.ended)
+        events.extend_to(manifest.ended)
     return RunData(
         id=run.id,
         kind=manifest.kind,
@@ -52,12 +52,12 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
         drill=drill,
         series=series,
         timeline=timeline,
-        run_timeline=account,
+        run_timeline=events,
         document=document,
         started=manifest.started,
         problems=tuple(problems),
-        monitoring_headline=watch_headline(account.watched, manifest.ended or seen.at) if is_watch and seen else "",
-        saved_verdict=kept if is_watch and (manifest.complete or is_in_progress(manifest)) else ABORTED,
+        monitoring_headline=watch_headline(events.watched, manifest.ended or seen.at) if is_watch and seen else "",
+        saved_verdict=saved if is_watch and (manifest.complete or is_in_progress(manifest)) else ABORTED,
     )
 
 

@@ -64,8 +64,8 @@ def throughput(data: TimeChartData) -> Graph:
         lines.append(Line("reads", "reads", each_second(lambda row: row.ok), "area", floor))
     highest = max((point[1] for line in lines for point in line.points if point is not None), default=1.0)
     if any(row.rate for row in rows):
-        asked = points_of(rows, data.origin, lambda row: row.rate)
-        lines.append(Line("asked", "target (--rate)", asked))
+        target = points_of(rows, data.origin, lambda row: row.rate)
+        lines.append(Line("asked", "target (--rate)", target))
         highest = max(highest, *(row.rate or 0.0 for row in rows))
     about = "Successful requests per second" + (", reads on top of writes." if len(lines) > 1 else ".")
     x, y = _axis(data.length_s), Axis.up_to(highest * 1.03, unit=AxisUnit.PER_SECOND)
@@ -74,12 +74,12 @@ def throughput(data: TimeChartData) -> Graph:
 
 def _latency(data: TimeChartData) -> Graph | None:
     lines = latency_lines(data.rows, data.origin)
-    held = [point[1] for line in lines for point in line.points if point]
-    if not held:
+    drawn = [point[1] for line in lines for point in line.points if point]
+    if not drawn:
         return None
     about = "Milliseconds (logarithmic), of the requests that succeeded in each second."
     about += _resolution_note(data, "the max of")
-    return Graph("Latency", about, _axis(data.length_s), Axis.log_around(held), tuple(lines), _marks(data))
+    return Graph("Latency", about, _axis(data.length_s), Axis.log_around(drawn), tuple(lines), _marks(data))
 
 
 def _streams(data: TimeChartData, view: StreamView) -> Graph | None:
@@ -109,7 +109,7 @@ def _resolution_note(data: TimeChartData, what: str) -> str:
 
 def _lanes(data: TimeChartData) -> SvgChart:
     about = "The leader, its term, and each node's state."
-    legend = {**{f"state-{state}": words for state, words in STATE_TEXT.items()}, "no-leader": "no leader known"}
+    legend = {**{f"state-{state}": text for state, text in STATE_TEXT.items()}, "no-leader": "no leader known"}
     flags = [
         (flag.x, flag.text, flag.role) for flag in data.flags if flag.role in (IncidentKind.FAULT, IncidentKind.LOAD)
     ]
@@ -119,16 +119,16 @@ def _lanes(data: TimeChartData) -> SvgChart:
 
 def waterfall(elections: Sequence[Election], name: NodeNamer = short_node) -> SvgChart | None:
     """Draw the steps and write downtime of the longest elections on one scale; None without elections."""
-    held = [election for election in elections if _step_spans(election)]
-    if not held:
+    drawn = [election for election in elections if _step_spans(election)]
+    if not drawn:
         return None
-    longest = sorted(held, key=lambda one: one.without_writes_s or 0.0, reverse=True)[:MAX_ELECTIONS_DRAWN]
-    shown = [election for election in held if election in longest]
+    longest = sorted(drawn, key=lambda one: one.without_writes_s or 0.0, reverse=True)[:MAX_ELECTIONS_DRAWN]
+    shown = [election for election in drawn if election in longest]
     rows = [lane for election in shown for lane in _election_lanes(election, name)]
     about = "Seconds until each step, from the fault or from the last moment at which the old leader was seen healthy."
-    about += f" The {len(shown)} longest of {len(held)}." if len(held) > len(shown) else ""
+    about += f" The {len(shown)} longest of {len(drawn)}." if len(drawn) > len(shown) else ""
     axis = Axis.up_to(max(span.end_s for lane in rows for span in lane.spans) * 1.1, 8)
-    legend = {**{f"step-{index}": words for index, (_, words) in enumerate(STEPS)}, **_NO_WRITES}
+    legend = {**{f"step-{index}": text for index, (_, text) in enumerate(STEPS)}, **_NO_WRITES}
     return draw_lanes("Elections, step by step", about, rows, axis, legend, left=230)
 
 
@@ -143,8 +143,8 @@ def _election_lanes(election: Election, name: NodeNamer) -> tuple[Lane, Lane]:
     gap, end = election.without_writes_s, election.first_write_s
     spans = []
     if gap is not None:
-        words, end = f"{gap:.2f} s ± {election.write_uncertainty_s:.2f} s write downtime", max(end or gap, gap)
-        spans.append(Span(end - gap, end, "no-writes", words, "write downtime"))
+        text, end = f"{gap:.2f} s ± {election.write_uncertainty_s:.2f} s write downtime", max(end or gap, gap)
+        spans.append(Span(end - gap, end, "no-writes", text, "write downtime"))
     term = "" if election.term_after is None else f", term {term_text(election)}"
     names = (one_line(short_cause(election, name), 34), one_line(f"→ {leader}{term}", 34))
     return Lane(names[0], tuple(_step_spans(election))), Lane(names[1], tuple(spans))

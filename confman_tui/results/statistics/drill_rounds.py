@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from statistics import median
 
-from confman_tui.core.percentiles import is_greatest, percentile
+from confman_tui.core.percentiles import percentile, percentile_is_max
 from confman_tui.results.formatting import rounded
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import DrillRound
@@ -37,14 +37,14 @@ def round_metrics(round_: DrillRound) -> dict[str, float | None]:
     and throughput was back at 90 %. Write downtime (``without_writes_s``) may begin just before or after the fault, so
     it can differ from ``first_write_s``. ``return_s`` is the recovery time after the fault's end.
     """
-    figures = {name: getattr(round_.election, field, None) for name, field in _ELECTION_FIELDS.items()}
+    metrics = {name: getattr(round_.election, field, None) for name, field in _ELECTION_FIELDS.items()}
     if round_.downtime is not None:
-        figures["without_writes_s"], figures["uncertainty_s"] = round_.downtime
-    elif round_.judged and figures["without_writes_s"] is None:
-        figures["without_writes_s"] = 0.0  # leaving the round out would raise the median
-    figures["client_stall_s"] = round_.client_stall_s
-    figures |= {f"back_{name}": getattr(round_.back, name, None) for name in RECOVERY_STEPS}
-    return {name: rounded(value) for name, value in {**figures, "return_s": round_.return_s}.items()}
+        metrics["without_writes_s"], metrics["uncertainty_s"] = round_.downtime
+    elif round_.judged and metrics["without_writes_s"] is None:
+        metrics["without_writes_s"] = 0.0  # leaving the round out would raise the median
+    metrics["client_stall_s"] = round_.client_stall_s
+    metrics |= {f"back_{name}": getattr(round_.back, name, None) for name in RECOVERY_STEPS}
+    return {name: rounded(value) for name, value in {**metrics, "return_s": round_.return_s}.items()}
 
 
 def downtimes(rounds: Sequence[DrillRound]) -> list[float]:
@@ -84,16 +84,16 @@ def distribution(values: Sequence[float]) -> dict[str, float | None]:
         "median": rounded(median(values)),
         "p95": percentile(values, P95),
         "max": max(values),
-        "p95_is_max": is_greatest(P95, len(values)),
+        "p95_is_max": percentile_is_max(P95, len(values)),
     }
 
 
 def distributions(rounds: Sequence[DrillRound]) -> dict[str, dict[str, float | None]]:
-    judged = [round_metrics(round_) for round_ in rounds if round_.judged]
+    checked = [round_metrics(round_) for round_ in rounds if round_.judged]
     names = (*ROUND_MEASURES, *(f"back_{name}" for name in RECOVERY_STEPS))
-    return {name: distribution([value for row in judged if (value := row[name]) is not None]) for name in names}
+    return {name: distribution([value for row in checked if (value := row[name]) is not None]) for name in names}
 
 
 def spread_rows(rounds: int) -> tuple[str, ...]:
     """Return the keys of `distribution` to show for this many rounds; below 20, p95 would equal the maximum."""
-    return ("min", "median", "max") if is_greatest(P95, rounds) else ("min", "median", "p95", "max")
+    return ("min", "median", "max") if percentile_is_max(P95, rounds) else ("min", "median", "p95", "max")

@@ -128,15 +128,15 @@ def _selector(places: Sequence[int]) -> _Selector:
 
 
 def _scaled(metric: MetricSamples, groups: Sequence[tuple[int, ...]]) -> _Scaled:
-    held = [[value for place in group if (value := metric.values[place]) is not None] for group in groups]
-    there = [value for values in held for value in values]
+    grouped = [[value for place in group if (value := metric.values[place]) is not None] for group in groups]
+    there = [value for values in grouped for value in values]
     is_log = metric.relative and min(there, default=0.0) > 0
     if is_log:
         there = [math.log(value) for value in there]
     centre = math.fsum(there) / len(there) if there else 0.0
     least = metric.min_change * abs(centre) if metric.relative else metric.min_change
     around = iter([value - centre for value in there])
-    counts = [len(values) for values in held]
+    counts = [len(values) for values in grouped]
     squares = math.fsum((value - centre) ** 2 for value in there)
     return _Scaled(
         values=[sum(islice(around, count)) for count in counts],

@@ -18,7 +18,7 @@ from confman_tui.results.thresholds.evaluation import worst
 MEASURES: tuple[Measure, ...] = get_args(Measure)
 MAX_BROKEN_KEYS = 1000
 VERDICT_COUNTS = ("acknowledged", "refused", "unknown", "lost", "stale", "recovered", "phantom", "checked")
-_MORE_COUNTS = ("diverged", "not_caught_up", "unproven", "late", "unread", "by_probe")
+_OPTIONAL_COUNTS = ("diverged", "not_caught_up", "unproven", "late", "unread", "by_probe")
 """Counts that may be missing in documents of early versions."""
 _READS_COUNTS = (
     *("reads", "refused", "writes", "registers", "stale", "stale_unready"),
@@ -83,7 +83,7 @@ def merge_verifications(verdicts: Iterable[Verification | None]) -> Verification
         nodes_read=fewest.nodes_read,
         nodes=fewest.nodes,
         asked=any(verdict.asked for verdict in given),
-        **{name: sum(getattr(verdict, name) for verdict in given) for name in (*VERDICT_COUNTS, *_MORE_COUNTS)},
+        **{name: sum(getattr(verdict, name) for verdict in given) for name in (*VERDICT_COUNTS, *_OPTIONAL_COUNTS)},
         seconds=sum(verdict.seconds for verdict in given),
         broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MAX_BROKEN_KEYS],
         note="; ".join(dict.fromkeys(verdict.note for verdict in given if verdict.note)),

@@ -16,7 +16,7 @@ from confman_tui.settings.values import closest, label
 
 def run_runs(settings: Settings) -> tuple[str, int]:
     """Return the text for stdout and the exit code. Raises UsageError."""
-    verb, *words = settings.words or ("list",)
+    verb, *args = settings.words or ("list",)
     commands = {"list": _list, "show": _show, "label": _label, "rm": _rm, "prune": _prune}
     if verb not in commands:
         close = closest(verb, commands)
@@ -25,7 +25,7 @@ def run_runs(settings: Settings) -> tuple[str, int]:
             f"'{one_line(verb, 40)}' is not a command of {PROGRAM} {RUNS}; {hint}here are {ARGUMENT_USAGE[RUNS]}"
         )
     _check_flags(settings, verb)
-    return commands[verb](RunStore(settings.output_dir), settings, words)
+    return commands[verb](RunStore(settings.output_dir), settings, args)
 
 
 def _check_flags(settings: Settings, verb: str) -> None:
@@ -40,49 +40,49 @@ def _check_flags(settings: Settings, verb: str) -> None:
                 raise UsageError(f"{flag} can't be used with {PROGRAM} {RUNS} {verb}; it belongs to {RUNS} {owner}")
 
 
-def _single_argument(words: Sequence[str], verb: str, what: str = "ID") -> str:
-    if len(words) != 1:
+def _single_argument(args: Sequence[str], verb: str, what: str = "ID") -> str:
+    if len(args) != 1:
         raise UsageError(f"{PROGRAM} {RUNS} {verb} takes {what}, and nothing else")
-    return words[0]
+    return args[0]
 
 
-def _list(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
-    if words:
+def _list(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+    if args:
         raise UsageError(f"{PROGRAM} {RUNS} list takes no arguments; --scenario, --since and --label choose runs")
     return list_runs(store, settings), EXIT_OK
 
 
-def _show(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
-    run = store.find(_single_argument(words, "show"))
+def _show(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+    run = store.find(_single_argument(args, "show"))
     if settings.json:
         return run_details_json(run), EXIT_OK
     steps = [step.manifest for step in store.steps(run)]
     return run_details_text(run) + (f"\n\n{steps_list_text(run.manifest, steps)}" if steps else ""), EXIT_OK
 
 
-def _label(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
-    if len(words) != 2:
+def _label(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+    if len(args) != 2:
         raise UsageError(f'{PROGRAM} {RUNS} label takes ID and TEXT, such as: label 2026-11-24 "before the fix"')
     try:
-        text = label(words[1]) if words[1] else ""
+        text = label(args[1]) if args[1] else ""
     except ValueError as error:
         raise UsageError(f"the label {error}") from None
-    run = store.find(words[0])
+    run = store.find(args[0])
     store.label(str(run.folder), text)
     return (f"{run.id} is labelled: {text}" if text else f"{run.id} has no label"), EXIT_OK
 
 
-def _rm(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
-    if not words:
+def _rm(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+    if not args:
         raise UsageError(f"{PROGRAM} {RUNS} rm takes the ID of each run to remove")
-    chosen = store.select_for_removal(words)
+    chosen = store.select_for_removal(args)
     if not _confirm_removal(settings, tuple(one.id for one in chosen)):
         return "nothing is removed", EXIT_OK
     return _removed_text(remove_runs(chosen)), EXIT_OK
 
 
-def _prune(store: RunStore, settings: Settings, words: Sequence[str]) -> tuple[str, int]:
-    if words or settings.keep is None:
+def _prune(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+    if args or settings.keep is None:
         raise UsageError(f"{PROGRAM} {RUNS} prune takes --keep N: how many of the newest runs to keep")
     beyond = tuple(one.id for one in store.prunable(settings.keep))
     if not beyond:

@@ -65,9 +65,9 @@ def _migrate_file(path: Path) -> None:
             for file in path.parent.glob(f"{glob.escape(stem)}[-_.]*"):
                 shutil.copy2(file, partial)
             if result is not None and manifest.kind == "drill":
-                ended = _upgraded_drill(partial / f"{stem}.json", result)
-                figures = msgspec.structs.replace(manifest.figures, **outcome_fields(ended))
-                manifest = msgspec.structs.replace(manifest, figures=figures)
+                ended = _migrate_drill(partial / f"{stem}.json", result)
+                metrics = msgspec.structs.replace(manifest.figures, **outcome_fields(ended))
+                manifest = msgspec.structs.replace(manifest, figures=metrics)
             write_manifest(partial, manifest)
             partial.rename(folder)
         finally:
@@ -116,7 +116,7 @@ def _series_manifest(series: RunSeries) -> Manifest:
     )
 
 
-def _upgraded_drill(path: Path, load: ScenarioResult) -> DrillEnded:
+def _migrate_drill(path: Path, load: ScenarioResult) -> DrillEnded:
     document = read_json(path, "drill")
     for row in document["rounds"]:
         found = [one for one in load.elections if one.fault is not None and one.term_before == row["term_before"]]

@@ -7,7 +7,7 @@ from pathlib import Path
 
 _MAX_SYMBOLIC_REFS = 5
 _MAX_FILE_BYTES = 4 * 1024 * 1024
-_ID = r"[0-9a-f]{40}|[0-9a-f]{64}"
+_COMMIT_ID = r"[0-9a-f]{40}|[0-9a-f]{64}"
 
 
 def commit_of(folder: Path) -> tuple[str, str]:
@@ -28,20 +28,20 @@ def _git_folder(path: Path) -> Path | None:
         return path if (path / "HEAD").is_file() else None
     if not path.is_file():
         return None
-    named = re.fullmatch(r"gitdir: (.+)\n?", _text(path))
+    named = re.fullmatch(r"gitdir: (.+)\n?", _read_text(path))
     return (path.parent / named[1]) if named else None
 
 
 def _head(git: Path) -> tuple[str, str]:
     # files shared between worktrees are in another folder
     common = git / "commondir"
-    shared = (git / _text(common).strip()) if common.is_file() else git
+    shared = (git / _read_text(common).strip()) if common.is_file() else git
     name = "HEAD"
     for _ in range(_MAX_SYMBOLIC_REFS):
         value = _read_ref(git, shared, name)
         named = re.fullmatch(r"ref: (refs/[^\s]+)", value)
         if named is None:
-            commit = value if re.fullmatch(_ID, value) else ""
+            commit = value if re.fullmatch(_COMMIT_ID, value) else ""
             return commit, name.removeprefix("refs/heads/") if name != "HEAD" else ""
         name = named[1]
         if ".." in name:
@@ -52,16 +52,16 @@ def _head(git: Path) -> tuple[str, str]:
 def _read_ref(git: Path, shared: Path, name: str) -> str:
     for place in (git, shared):
         if (place / name).is_file():
-            return _text(place / name).strip()
+            return _read_text(place / name).strip()
     packed = shared / "packed-refs"
-    for line in _text(packed).splitlines() if packed.is_file() else ():
+    for line in _read_text(packed).splitlines() if packed.is_file() else ():
         commit, _, ref = line.partition(" ")
         if ref == name:
             return commit
     return ""
 
 
-def _text(path: Path) -> str:
+def _read_text(path: Path) -> str:
     if path.stat().st_size > _MAX_FILE_BYTES:
         raise ValueError("larger than any of git's files of that kind")
     return path.read_text(encoding="utf-8")

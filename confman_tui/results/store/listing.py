@@ -77,25 +77,25 @@ def steps_list_text(series: Manifest, steps: Sequence[Manifest]) -> str:
 
 
 def _row(run: Manifest) -> tuple[str, ...]:
-    figures = (written(getattr(run.figures, field)) for field, written in METRIC_COLUMNS.values())
-    return one_line(run.id, 200), one_line(run.label, 20), one_line(run.cluster.name, 40), *figures
+    metrics = (written(getattr(run.figures, field)) for field, written in METRIC_COLUMNS.values())
+    return one_line(run.id, 200), one_line(run.label, 20), one_line(run.cluster.name, 40), *metrics
 
 
 def state_of(run: Manifest) -> str:
-    figures = run.figures
-    if figures.state == State.OVER_LIMIT:
-        return figures.state
+    metrics = run.figures
+    if metrics.state == State.OVER_LIMIT:
+        return metrics.state
     if run.complete:
-        return ": ".join(map(label_of, [figures.state, *figures.reasons[:1]])) or label_of(figures.verdict) or "-"
+        return ": ".join(map(label_of, [metrics.state, *metrics.reasons[:1]])) or label_of(metrics.verdict) or "-"
     return "in progress" if is_in_progress(run) else "aborted"
 
 
 def run_details_text(run: StoredRun) -> str:
-    table = _table(open_run(run))
+    table = _results_text(open_run(run))
     return "\n".join([run_details_table(run).text(), *(["", table] if table else [])])
 
 
-def _table(run: OpenedRun) -> str:
+def _results_text(run: OpenedRun) -> str:
     if run.drill is not None:
         return drill_table(run.drill)
     if run.series is not None:

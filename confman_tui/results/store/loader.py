@@ -54,12 +54,12 @@ class OpenedRun:
         return self.read(self._read_events, RunTimeline())
 
     def _read_events(self) -> RunTimeline:
-        account, lines = RunTimeline(), EventLines(self.stored.path(EVENTS), LineDecoder(get_args(ClusterEvent)))
+        events, lines = RunTimeline(), EventLines(self.stored.path(EVENTS), LineDecoder(get_args(ClusterEvent)))
         for _, event in lines:
-            account.add_event(event)
+            events.add_event(event)
         if self.stored.manifest.complete and (lines.truncated or lines.damaged or lines.over_read_limit):
             self.problems += (f"{lines.path.name} is truncated or damaged: faults and elections may be missing.",)
-        return account
+        return events
 
 
 def open_run(stored: StoredRun) -> OpenedRun:

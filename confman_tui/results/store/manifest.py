@@ -206,21 +206,21 @@ def manifest_from(document: dict[str, Any]) -> Manifest:
 
 def fix_legacy_drill_reason(manifest: Manifest) -> Manifest:
     """Correct 0.2.0's reason for a drill without a checked round, which it saved as "no request succeeded"."""
-    figures = manifest.figures
-    if manifest.kind != "drill" or NO_SUCCESS not in figures.reasons:
+    metrics = manifest.figures
+    if manifest.kind != "drill" or NO_SUCCESS not in metrics.reasons:
         return manifest
-    reasons = tuple(NO_ROUND if word == NO_SUCCESS else word for word in figures.reasons)
-    figures = msgspec.structs.replace(figures, reasons=reasons, verdict=reasons[0])
-    return msgspec.structs.replace(manifest, figures=figures)
+    reasons = tuple(NO_ROUND if word == NO_SUCCESS else word for word in metrics.reasons)
+    metrics = msgspec.structs.replace(metrics, reasons=reasons, verdict=reasons[0])
+    return msgspec.structs.replace(manifest, figures=metrics)
 
 
 def _known_fields(document: dict[str, Any]) -> dict[str, Any]:
-    kept = {}
+    known = {}
     for field in msgspec.structs.fields(Manifest):
         if field.name in document:
             try:
-                kept[field.name] = msgspec.to_builtins(msgspec.convert(document[field.name], field.type))
+                known[field.name] = msgspec.to_builtins(msgspec.convert(document[field.name], field.type))
             except msgspec.ValidationError:
                 if field.required:
                     raise
-    return kept
+    return known

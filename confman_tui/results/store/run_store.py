@@ -97,13 +97,13 @@ def read_manifest_with_verdict(folder: Path) -> Manifest:
     """Read a manifest, correcting old verdicts: early versions saved no state, and up to 0.3.0, over-limit trials and
     runs stopped in warm-up were saved as failed. Raises ResultsError."""
     manifest = read_manifest(folder)
-    figures = manifest.figures
-    overloaded = figures.state == State.FAILED and figures.exit_code in OVERLOAD_CODES
-    unmeasured = overloaded and manifest.stopped_early and figures.requests == 0
+    metrics = manifest.figures
+    overloaded = metrics.state == State.FAILED and metrics.exit_code in OVERLOAD_CODES
+    unmeasured = overloaded and manifest.stopped_early and metrics.requests == 0
     if overloaded and not unmeasured and _is_trial(manifest, folder):
-        figures = msgspec.structs.replace(figures, state=State.OVER_LIMIT.value, exit_code=EXIT_OK)
-        return msgspec.structs.replace(manifest, figures=figures)
-    if (figures.state and not unmeasured) or not manifest.complete:
+        metrics = msgspec.structs.replace(metrics, state=State.OVER_LIMIT.value, exit_code=EXIT_OK)
+        return msgspec.structs.replace(manifest, figures=metrics)
+    if (metrics.state and not unmeasured) or not manifest.complete:
         return manifest
     run = StoredRun(manifest, folder)
     try:

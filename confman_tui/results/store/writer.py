@@ -67,8 +67,8 @@ class ResultWriter:
         if folder := self._present_folder():
             with self._reporting_errors():
                 save_series(replace(series, files=()), self.settings, self.cluster(), folder.path)
-                figures = series_run_metrics(series)
-                folder.update(complete=True, stopped_early=series.stopped_early, figures=figures, **manifest)
+                metrics = series_run_metrics(series)
+                folder.update(complete=True, stopped_early=series.stopped_early, figures=metrics, **manifest)
         with self._reporting_errors():
             return save_series(series, self.settings, self.cluster())
         return series

@@ -19,8 +19,8 @@ def unserved_text(one: NodeAvailability) -> str:
 
 def unserved_lines(results: Sequence[ScenarioResult]) -> list[str]:
     return [
-        f"{result.name}: {short_node(one.node)} {words}"
+        f"{result.name}: {short_node(one.node)} {text}"
         for result in results
         for one in result.availability
-        if (words := unserved_text(one))
+        if (text := unserved_text(one))
     ]

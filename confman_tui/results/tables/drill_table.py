@@ -82,11 +82,11 @@ def _election_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
     measures = (*SINCE_FAULT, *_CLIENT_IMPACT_COLUMNS.values())
     rows = [
         (
-            _number(one),
+            _round_label(one),
             str(one.fault.kind) if one.fault else NOTHING,
             _node(one, name),
             *_cells(one, measures),
-            _terms(one),
+            _term_change(one),
         )
         for one in rounds
     ]
@@ -109,10 +109,10 @@ def _rolling_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
         change = "none"
         if (election := one.election) is not None and not election.stalled:
             change = "transfer" if election.transfer else "election"
-            change += f", term {_terms(one)}" * (election.term_after is not None)
+            change += f", term {_term_change(one)}" * (election.term_after is not None)
         rows.append(
             (
-                _number(one),
+                _round_label(one),
                 _node(one, name),
                 role,
                 change,
@@ -133,7 +133,7 @@ def _rolling_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
     )
 
 
-def _number(round_: DrillRound) -> str:
+def _round_label(round_: DrillRound) -> str:
     return f"{round_.number}{' ?' * (not round_.judged)}"
 
 
@@ -142,11 +142,11 @@ def _node(round_: DrillRound, name: NodeNamer) -> str:
 
 
 def _cells(round_: DrillRound, measures: Iterable[str]) -> list[str]:
-    figures = round_metrics(round_)
-    return [hundredths(figures[measure]) for measure in measures]
+    metrics = round_metrics(round_)
+    return [hundredths(metrics[measure]) for measure in measures]
 
 
-def _terms(round_: DrillRound) -> str:
+def _term_change(round_: DrillRound) -> str:
     election = round_.election
     return term_text(election, "→") if election else NOTHING
 

@@ -59,14 +59,14 @@ def short_cause(election: Election, name: NodeNamer = short_node) -> str:
 
 def election_lines(results: Sequence[ScenarioResult], *, if_none: bool = True) -> list[str]:
     """Return the election counts and each scenario's incidents; with ``if_none``, even if nothing happened."""
-    held = [one for result in results for one in result.elections if not one.stalled]
+    real = [one for result in results for one in result.elections if not one.stalled]
     # Results of stock Locust (recognized by their unknown key count) have no elections.
     watched = any(result.entries_before >= 0 for result in results)
-    lines = [f"elections: {cause_counts_text(held) or len(held) or 'none'}"] * watched
+    lines = [f"elections: {cause_counts_text(real) or len(real) or 'none'}"] * watched
     for result in results:
         began = result.repeats[0].started if result.repeats else result.outcome.started
         lines += [f"  {result.name}, {one.at - began:.2f} s: {one.text}" for one in incidents_of(result)]
-    return lines if if_none or held or len(lines) > watched else []
+    return lines if if_none or real or len(lines) > watched else []
 
 
 def incidents_table(happened: Sequence[Incident], began: float) -> Table:
@@ -74,7 +74,7 @@ def incidents_table(happened: Sequence[Incident], began: float) -> Table:
 
 
 def elections_table(elections: Sequence[Election], name: NodeNamer = short_node) -> Table:
-    fields = {words: field for field, words in STEP_NAMES.items() if field != "detected_s"}
+    fields = {label: field for field, label in STEP_NAMES.items() if field != "detected_s"}
     rows = [
         (
             *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one, name)),

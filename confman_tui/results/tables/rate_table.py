@@ -17,9 +17,9 @@ def trials_table(series: RunSeries, found: Capacity) -> Table:
     rows = []
     for number, (point, trial) in enumerate(zip(series.points, found.trials, strict=False), start=1):
         outcome = point.results[0].outcome
-        said = _OUTCOMES.get(trial.outcome) or f"{'-' if trial.outcome is TrialOutcome.VOID else '✖'} {trial.reason}"
+        text = _OUTCOMES.get(trial.outcome) or f"{'-' if trial.outcome is TrialOutcome.VOID else '✖'} {trial.reason}"
         latencies = map(milliseconds, (outcome.p50_us, outcome.p99_us, outcome.max_us))
-        rows.append((str(number), said, f"{trial.rate:,}", rate(outcome.rps), *latencies, f"{outcome.failures:,}"))
+        rows.append((str(number), text, f"{trial.rate:,}", rate(outcome.rps), *latencies, f"{outcome.failures:,}"))
     heading = ("#", "result", "offered", "req/s", "p50 ms", "p99 ms", "max ms", "failed")
     return Table("Trials", heading, rows, texts=2, optional_columns=("max ms", "p50 ms", "req/s"))
 

@@ -119,9 +119,9 @@ def _generator_bound_lines(results: Sequence[ScenarioResult], *, each: bool) -> 
 def _method_notes(results: Sequence[ScenarioResult]) -> list[str]:
     notes = peak_lines(results)
     for result in results:
-        words = [users_note(result), payload_note(result), read_back_note(result), rate_note(result)]
-        words += [*nodes_notes(result), *redirect_notes(result)]
-        notes += [f"{one_line(result.name, 40)}: {word}" for word in words if word]
+        texts = [users_note(result), payload_note(result), read_back_note(result), rate_note(result)]
+        texts += [*nodes_notes(result), *redirect_notes(result)]
+        notes += [f"{one_line(result.name, 40)}: {word}" for word in texts if word]
         notes += filter(None, (first_seconds_line(result), comparison_line(result), monitoring_load_line(result)))
     return notes
 

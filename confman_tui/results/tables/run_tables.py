@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from confman_tui.core.percentiles import is_greatest, nearest_ranks
+from confman_tui.core.percentiles import nearest_ranks, percentile_is_max
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.load.metrics.generator_use import GeneratorUse
@@ -88,14 +88,14 @@ def latency_table(result: ScenarioResult) -> Table:
         return NO_TABLE
     columns = {"all": [getattr(outcome, field) for _, _, field in _PERCENTILES]}
     for name, text in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
-        if outcome.reads_ok and outcome.writes_ok and (held := Latencies.read(text).buckets):
-            columns[name] = list(nearest_ranks(held, [percent for _, percent, _ in _PERCENTILES]))
+        if outcome.reads_ok and outcome.writes_ok and (buckets := Latencies.read(text).buckets):
+            columns[name] = list(nearest_ranks(buckets, [percent for _, percent, _ in _PERCENTILES]))
     notes = []
     if outcome.uncorrected is not None:
         columns["uncorrected"] = [getattr(outcome.uncorrected, field) for _, _, field in _PERCENTILES]
         notes.append("Uncorrected: from the actual start of each request, the others from when it was due.")
     succeeded = outcome.reads_ok + outcome.writes_ok
-    if vague := [name for name, percent, _ in _PERCENTILES[:-1] if succeeded and is_greatest(percent, succeeded)]:
+    if vague := [name for name, percent, _ in _PERCENTILES[:-1] if succeeded and percentile_is_max(percent, succeeded)]:
         notes.append(f"Of {succeeded:,} requests {' and '.join(vague)} can only be the slowest one.")
     rows = [(one[0], *map(milliseconds, found)) for one, *found in zip(_PERCENTILES, *columns.values(), strict=True)]
     return Table("Latency in ms", ("", *columns), rows, notes)
@@ -169,7 +169,7 @@ def nodes_table(result: ScenarioResult, name: NodeNamer = short_node) -> Table:
         for one in outcome.by_node
         for latencies in [map(milliseconds, (one.p50_us, one.p99_us))]
     ]
-    notes = [f"{name(one.node)} {words}" for one in result.availability if (words := unserved_text(one))]
+    notes = [f"{name(one.node)} {label}" for one in result.availability if (label := unserved_text(one))]
     notes += ["A request that was redirected counts for the node that it was sent to first."] * bool(outcome.redirected)
     heading = ("node", "reads", "writes", "failed", "req/s", "p50 ms", "p99 ms")
     return Table("Requests per node", heading, rows, notes, optional_columns=("p50 ms", "req/s"))
@@ -229,12 +229,12 @@ def generator_table(
     if use is None:
         return NO_TABLE
     found = {
-        words: (use.gauges[key], key in _PERCENT_GAUGES) for key, words in _GAUGE_LABELS.items() if key in use.gauges
+        label: (use.gauges[key], key in _PERCENT_GAUGES) for key, label in _GAUGE_LABELS.items() if key in use.gauges
     }
     found |= {f"cpu {worker[:40]}, %": (used, True) for worker, used in sorted(use.worker_cpu.items())}
     found |= {f"cpu {name(node)}, %": (used, True) for node, used in sorted(use.node_cpu.items())}
     rows = [
-        (words, *(f"{value * 100:.0f}" if is_share else three_digits(value) for value in (used.mean, used.max)))
-        for words, (used, is_share) in found.items()
+        (label, *(f"{value * 100:.0f}" if is_share else three_digits(value) for value in (used.mean, used.max)))
+        for label, (used, is_share) in found.items()
     ]
     return Table(title, ("", "mean", "max"), rows)

@@ -42,8 +42,8 @@ def nodes_notes(result: ScenarioResult) -> list[str]:
     read = [node for node in result.outcome.by_node if node.reads]
     if not read:
         return []
-    words = read_routing_text(result.reads)
-    return [f"{words}: {_read_shares_text(read)}" if words else f"reads from {_read_shares_text(read)}"]
+    label = read_routing_text(result.reads)
+    return [f"{label}: {_read_shares_text(read)}" if label else f"reads from {_read_shares_text(read)}"]
 
 
 def _read_shares_text(read: Sequence[NodeOutcome]) -> str:
@@ -56,11 +56,11 @@ def _read_shares_text(read: Sequence[NodeOutcome]) -> str:
 def rate_note(result: ScenarioResult) -> str:
     if result.rate is None:
         return ""
-    asked, changes = f"{result.rate:g} requests/s target", result.rate_changes
+    text, changes = f"{result.rate:g} requests/s target", result.rate_changes
     if changes:
         times = "once" if len(changes) == 1 else f"{len(changes)} times"
-        asked += f", changed {times}, to {three_digits(changes[-1].rate)} at the end"
-    return f"{asked}; max send delay: {milliseconds(round(result.outcome.schedule_lag_s * 1e6))} ms"
+        text += f", changed {times}, to {three_digits(changes[-1].rate)} at the end"
+    return f"{text}; max send delay: {milliseconds(round(result.outcome.schedule_lag_s * 1e6))} ms"
 
 
 def unsent_note(result: ScenarioResult) -> str:
@@ -98,8 +98,8 @@ def unfollowed_redirects_note(result: ScenarioResult) -> str:
     count = result.outcome.failures_by_cause.get(Cause.REDIRECTED_AWAY, 0)
     if not count:
         return ""
-    words = f"{CAUSE_TEXT[Cause.REDIRECTED_AWAY]}: "
-    targets = {text.removeprefix(words): n for text, n in result.outcome.error_texts.items() if text.startswith(words)}
+    label = f"{CAUSE_TEXT[Cause.REDIRECTED_AWAY]}: "
+    targets = {text.removeprefix(label): n for text, n in result.outcome.error_texts.items() if text.startswith(label)}
     some = "1 request" if count == 1 else f"{count:,} requests"
     most = f", most by {max(targets, key=lambda one: targets[one])}" if targets else ""
     return f"{some} redirected to none of the nodes and not sent there{most}"

@@ -27,7 +27,7 @@ from confman_tui.results.thresholds.metrics import (
 )
 
 _SEVERITY = {ThresholdState.HELD: 0, ThresholdState.OPEN: 1, ThresholdState.UNKNOWN: 2, ThresholdState.BROKEN: 3}
-_REQUESTS: dict[Selection, str] = {
+_REQUEST_NOUNS: dict[Selection, str] = {
     RequestGroup.READS: "read",
     RequestGroup.WRITES: "write",
     RequestGroup.ALL: "request",
@@ -128,9 +128,9 @@ def check_final(threshold: Threshold, result: ScenarioResult) -> ThresholdResult
 
 def _why_unknown(threshold: Threshold, requests: Requests) -> str:
     if threshold.definition.family is Family.ELECTIONS:
-        judged_causes = threshold.aggregation in CAUSES
-        return "the causes of its elections were not checked" if judged_causes else "no election showed this step"
-    what = _REQUESTS.get(threshold.definition.selection, f"{threshold.definition.selection} request")
+        by_cause = threshold.aggregation in CAUSES
+        return "the causes of its elections were not checked" if by_cause else "no election showed this step"
+    what = _REQUEST_NOUNS.get(threshold.definition.selection, f"{threshold.definition.selection} request")
     if threshold.aggregation in ("rate", "rps", "count"):
         return f"there was no {what}"
     return f"the result holds no histogram of its {what}s" if requests.ok else f"no {what} succeeded"
@@ -189,13 +189,13 @@ def aggregated(values: Sequence[float], aggregation: str, percent: float | None)
 
 def election_value(threshold: Threshold, elections: Sequence[Election]) -> float | None:
     """Return an election metric, ignoring leader stalls; None without data or if a needed cause is unknown."""
-    held = [one for one in elections if not one.stalled]
+    known = [one for one in elections if not one.stalled]
     if threshold.aggregation in CAUSES:
-        counts = cause_counts(held)
+        counts = cause_counts(known)
         return None if counts is None else float(counts[ElectionCause(threshold.aggregation)])
     if not threshold.definition.field:
-        return float(len(held))
-    steps = [value for one in held if (value := getattr(one, threshold.definition.field)) is not None]
+        return float(len(known))
+    steps = [value for one in known if (value := getattr(one, threshold.definition.field)) is not None]
     return aggregated(steps, threshold.aggregation, threshold.rank)
 
 
@@ -222,11 +222,11 @@ def _stale_reads_value(threshold: Threshold, verdict: ReadsVerdict | None) -> tu
 
 def worst(earlier: Sequence[ThresholdResult], latest: Sequence[ThresholdResult]) -> tuple[ThresholdResult, ...]:
     """Combine the threshold results of two repeats, so that a failure in either counts."""
-    held = {one.expression: one for one in earlier}
+    known = {one.expression: one for one in earlier}
     latest_names = {one.expression for one in latest}
     whole = [one for one in earlier if one.expression not in latest_names]
     for one in latest:
-        before = held.get(one.expression)
+        before = known.get(one.expression)
         whole.append(one if before is None else _worse(before, one))
     return tuple(whole)
 
@@ -245,13 +245,13 @@ def _worse(before: ThresholdResult, latest: ThresholdResult) -> ThresholdResult:
 
 def recheck_verification(before: Sequence[ThresholdResult], verification: Verification) -> tuple[ThresholdResult, ...]:
     thresholds = []
-    for held in before:
+    for known in before:
         try:
-            demanded = parse_saved(held.expression)
+            demanded = parse_saved(known.expression)
         except ThresholdError:  # from a file of another version
-            thresholds.append(held)
+            thresholds.append(known)
             continue
         if demanded.definition.family is Family.VERDICT:
-            held = worst([held], [check_value(demanded, *_verification_value(demanded, verification))])[0]
-        thresholds.append(held)
+            known = worst([known], [check_value(demanded, *_verification_value(demanded, verification))])[0]
+        thresholds.append(known)
     return tuple(thresholds)

@@ -47,7 +47,7 @@ _MAX_PERCENT_DECIMALS = 4
 _WORD = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _SCENARIO = re.compile(r"([^:<>=!\[\]()%{]*):")
 _NAME = re.compile(r"\{ *name *:(.+)\}", re.IGNORECASE)
-_WITH_NAMES = ("requests", "failures")
+_METRICS_WITH_NAMES = ("requests", "failures")
 _SPACES = re.compile(r"[ \t]*")
 _UNIT = re.compile(r"%|[^\W\d_]+")
 
@@ -140,7 +140,7 @@ def parse_saved(expression: str) -> Threshold:
 class _Parser:
     def __init__(self, text: str, workloads: Iterable[str]) -> None:
         self._workloads = tuple(filter(None, (*(preset.name for preset in scenarios.PRESETS), *workloads)))
-        self._written = text
+        self._original = text
         self._text = text.lower()
         self._request = ""
         self._at = 0
@@ -223,8 +223,8 @@ class _Parser:
         return metric, aggregation, percent
 
     def _request_name(self, metric: str) -> None:
-        written = _NAME.search(self._written)
-        if metric not in _WITH_NAMES or not self._take(_NAME) or written is None or not written[1].strip():
+        written = _NAME.search(self._original)
+        if metric not in _METRICS_WITH_NAMES or not self._take(_NAME) or written is None or not written[1].strip():
             raise self._error("a request name is written requests{name:NAME}.p(99) or failures{name:NAME}.rate")
         self._request = written[1].strip()
 

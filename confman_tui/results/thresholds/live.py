@@ -37,8 +37,8 @@ class _Windows:
         if value is None:
             self.empty += 1
             return
-        holds = threshold.passes(value)
-        if not holds:
+        passes = threshold.passes(value)
+        if not passes:
             self.failed += 1
             if self.failed == 1:
                 self.first_failure_s = at_s
@@ -46,7 +46,7 @@ class _Windows:
             self.worst = value if self.worst is None else max(self.worst, value)
         elif threshold.operator in (">", ">="):
             self.worst = min(self.worst, value)
-        elif not holds and self.failed == 1:
+        elif not passes and self.failed == 1:
             self.worst = value
 
     @property
@@ -105,9 +105,9 @@ class LiveThresholds:
             threshold = one.threshold
             if threshold.window_s is not None:
                 if whole[threshold.definition.selection, threshold.window_s]:
-                    one.current = self._over_window(one)
+                    one.current = self._check_window(one)
             else:
-                one.current = self._over_run(one, sample, outages, elections)
+                one.current = self._check_run(one, sample, outages, elections)
             if one.current is not None and one.current.state is ThresholdState.BROKEN and not one.has_failed:
                 one.has_failed = True
                 news.append(one.current)
@@ -126,7 +126,7 @@ class LiveThresholds:
     def final(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
         ended = []
         for one in self._trackers:
-            last = check_final(one.threshold, result) if one.threshold.window_s is None else self._windows_ended(one)
+            last = check_final(one.threshold, result) if one.threshold.window_s is None else self._final_windows(one)
             named = one.threshold.definition.selection
             if isinstance(named, NamedRequests) and not named.matching_rows(result.outcome.named):
                 last = check_value(one.threshold, None, f"there was no request named {named}")
@@ -139,7 +139,7 @@ class LiveThresholds:
 
     # -- one threshold
 
-    def _over_window(self, one: _ThresholdTracker) -> ThresholdResult:
+    def _check_window(self, one: _ThresholdTracker) -> ThresholdResult:
         threshold, stretch = one.threshold, one.requests
         assert stretch is not None
         if not stretch.filled:
@@ -148,17 +148,17 @@ class LiveThresholds:
         one.windows.add(threshold, value, self._seconds)
         if one.windows.failed:
             worst = one.windows.worst
-            now_words = (
+            now_text = (
                 ""
                 if value is None
                 else f"now {format_threshold_value(value, threshold.measured_in, threshold.limit)}, "
             )
-            return threshold_result(threshold, ThresholdState.BROKEN, worst, now_words + one.windows.failure_text)
+            return threshold_result(threshold, ThresholdState.BROKEN, worst, now_text + one.windows.failure_text)
         if value is None:
             return threshold_result(threshold, ThresholdState.OPEN)
         return check_value(threshold, value)
 
-    def _windows_ended(self, one: _ThresholdTracker) -> ThresholdResult:
+    def _final_windows(self, one: _ThresholdTracker) -> ThresholdResult:
         threshold, windows = one.threshold, one.windows
         if windows.failed:
             return threshold_result(threshold, ThresholdState.BROKEN, windows.worst, windows.failure_text)
@@ -169,7 +169,7 @@ class LiveThresholds:
             why = f"nothing to check in {windows.empty} of {windows.full} windows"
         return check_value(threshold, windows.worst if not why else None, why)
 
-    def _over_run(
+    def _check_run(
         self, one: _ThresholdTracker, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
     ) -> ThresholdResult:
         threshold = one.threshold

@@ -16,7 +16,7 @@ PERCENTILE = "p"
 CAUSES = tuple(cause.value for cause in ElectionCause)
 """The aggregations that count the elections of one cause."""
 _Row = TypeVar("_Row")
-_TREND = ("avg", "min", "med", "max", PERCENTILE)
+_TREND_AGGREGATIONS = ("avg", "min", "med", "max", PERCENTILE)
 
 
 class RequestGroup(StrEnum):
@@ -92,25 +92,25 @@ class Metric:
         return tuple("p(N)" if word == PERCENTILE else word for word in self.units)
 
 
-def _trend(unit: Unit, **more: Unit) -> dict[str, Unit]:
-    return {**dict.fromkeys(_TREND, unit), **more}
+def _trend_units(unit: Unit, **more: Unit) -> dict[str, Unit]:
+    return {**dict.fromkeys(_TREND_AGGREGATIONS, unit), **more}
 
 
-def _latency(name: str, of: RequestGroup | OperationKind, words: str) -> Metric:
-    units = _trend(Unit.MICROSECONDS, rps=Unit.PER_SECOND, count=Unit.COUNT)
-    return Metric(name, f"{words}: latency, rate (rps) and count", Family.LATENCY, of, units)
+def _latency(name: str, of: RequestGroup | OperationKind, about: str) -> Metric:
+    units = _trend_units(Unit.MICROSECONDS, rps=Unit.PER_SECOND, count=Unit.COUNT)
+    return Metric(name, f"{about}: latency, rate (rps) and count", Family.LATENCY, of, units)
 
 
-def _failures(name: str, of: RequestGroup | OperationKind, words: str) -> Metric:
-    return Metric(name, words, Family.FAILURES, of, {"rate": Unit.SHARE, "count": Unit.COUNT})
+def _failures(name: str, of: RequestGroup | OperationKind, about: str) -> Metric:
+    return Metric(name, about, Family.FAILURES, of, {"rate": Unit.SHARE, "count": Unit.COUNT})
 
 
-def _step(name: str, field: str, words: str) -> Metric:
-    return Metric(f"elections.{name}", words, Family.ELECTIONS, RequestGroup.ALL, _trend(Unit.SECONDS), field)
+def _step(name: str, field: str, about: str) -> Metric:
+    return Metric(f"elections.{name}", about, Family.ELECTIONS, RequestGroup.ALL, _trend_units(Unit.SECONDS), field)
 
 
-def _verdict(name: str, field: str, words: str) -> Metric:
-    return Metric(name, words, Family.VERDICT, RequestGroup.WRITES, {"count": Unit.COUNT}, field)
+def _verdict(name: str, field: str, about: str) -> Metric:
+    return Metric(name, about, Family.VERDICT, RequestGroup.WRITES, {"count": Unit.COUNT}, field)
 
 
 METRICS: tuple[Metric, ...] = (
@@ -125,7 +125,7 @@ METRICS: tuple[Metric, ...] = (
         "write downtime: periods with no acknowledged write (0 s if none)",
         Family.OUTAGES,
         RequestGroup.ALL,
-        _trend(Unit.SECONDS, total=Unit.SECONDS, count=Unit.COUNT),
+        _trend_units(Unit.SECONDS, total=Unit.SECONDS, count=Unit.COUNT),
     ),
     Metric(
         "stall",

@@ -35,9 +35,9 @@ class Objective:
     text: str
 
     @classmethod
-    def of(cls, asked: Iterable[Threshold], scenario: Scenario, step_s: float) -> Objective:
+    def of(cls, wanted: Iterable[Threshold], scenario: Scenario, step_s: float) -> Objective:
         """Pick the scenario's thresholds, adding latency and failure defaults. Raises UsageError for a bad window."""
-        given = [replace(one, scenario=None) for one in asked if applies(one, scenario)]
+        given = [replace(one, scenario=None) for one in wanted if applies(one, scenario)]
         for one in given:
             if one.window_s is not None and (one.window_s > step_s or _is_throughput(one)):
                 why = "is not possible on throughput" if _is_throughput(one) else "must be no longer than --step"
@@ -45,10 +45,10 @@ class Objective:
         each = sorted((one for one in given if not _is_throughput(one)), key=lambda one: not _is_latency(one))
         if not any(map(_is_latency, each)):
             each.insert(0, parse(DEFAULT_LATENCY))
-        words = " and ".join(_requirement_text(one, scenario) for one in each)
+        text = " and ".join(_requirement_text(one, scenario) for one in each)
         if not any(one.definition.family is Family.FAILURES and _covers_all(one, scenario) for one in each):
             each.append(parse(DEFAULT_FAILURES))
-        return cls((*each, parse(_NO_ELECTION)), tuple(filter(_is_throughput, given)), words)
+        return cls((*each, parse(_NO_ELECTION)), tuple(filter(_is_throughput, given)), text)
 
     @property
     def latency_s(self) -> float:
@@ -81,11 +81,11 @@ class Objective:
             return Trial(rate, TrialOutcome.SUSTAINED)
         if rate * idle_s > _MAX_BUSY_CONNECTIONS_SHARE * result.users and idle_s < self.latency_s:
             return Trial(rate, TrialOutcome.GENERATOR, f"{result.users} connections were too few: try more --users")
-        if _generator_was_busy(result) or (not behind and self._generator_stalled(result)):
-            return Trial(rate, TrialOutcome.GENERATOR, f"the generator was the limit: try {_more_workers(result)}")
+        if _generator_was_busy(result) or (not behind and self._lag_explains_latency(result)):
+            return Trial(rate, TrialOutcome.GENERATOR, f"the generator was the limit: try {_workers_advice(result)}")
         return Trial(rate, TrialOutcome.OVERLOADED, failed[0] if failed else "requests piled up")
 
-    def _generator_stalled(self, result: ScenarioResult) -> bool:
+    def _lag_explains_latency(self, result: ScenarioResult) -> bool:
         lag = result.generator.gauges.get("hub_lag_ms") if result.generator is not None else None
         if lag is None or lag.max / 1000 < self.latency_s / 2:
             return False
@@ -124,7 +124,7 @@ def _generator_was_busy(result: ScenarioResult) -> bool:
     return result.generator_bound is not None
 
 
-def _more_workers(result: ScenarioResult) -> str:
+def _workers_advice(result: ScenarioResult) -> str:
     workers = len(result.generator.worker_cpu) if result.generator is not None else 0
     return f"--workers {max(2, 2 * workers)}, or workers on other machines"
 

@@ -29,10 +29,10 @@ class RequestWindow:
         self.seconds = 0.0
         self.filled = window_s is None
         """Whether the samples span the whole window."""
-        self._of = of
+        self._selection = of
         self._window_s = window_s
         self._percents = sorted({one.rank for one in thresholds if one.rank is not None})
-        self._averaged = any(one.aggregation == "avg" for one in thresholds)
+        self._needs_mean = any(one.aggregation == "avg" for one in thresholds)
         self._whole, self._window = LatencyCounts(), _WindowCounts()
         self._samples: deque[SecondSample] = deque()
         self._sum = 0
@@ -60,7 +60,7 @@ class RequestWindow:
 
     def _accumulate(self, second: SecondSample, times: int) -> None:
         """Add (1) or remove (-1) a second."""
-        of = self._of
+        of = self._selection
         part = (
             OperationSample.merged(of.matching_rows(second.named))
             if isinstance(of, NamedRequests)
@@ -69,7 +69,7 @@ class RequestWindow:
         latencies = part.latencies
         self.ok += times * part.ok
         self.failed += times * part.failed
-        if self._averaged:
+        if self._needs_mean:
             self._sum += times * sum(map(mul, latencies.keys(), latencies.values()))
         if self._percents:
             if self._window_s is None:

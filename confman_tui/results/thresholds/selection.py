@@ -31,7 +31,7 @@ def check(resolved: ResolvedSettings) -> None:
     except ThresholdError as error:
         raise UsageError(f"{source}: {error}") from None
     if settings.command == WATCH:
-        wrong = next((one for one in configured if not _is_for_watch(one)), None)
+        wrong = next((one for one in configured if not _needs_no_load(one)), None)
         if wrong is not None and origin.rank is Rank.FLAG:
             raise UsageError(
                 f"{source}: '{wrong}' can't be checked by watching; elections.count, .detect, .serving can"
@@ -60,10 +60,10 @@ def check(resolved: ResolvedSettings) -> None:
 
 def for_watch(settings: Settings) -> tuple[Threshold, ...]:
     """Return the thresholds that ``confman-tui watch`` checks; other configured ones are meant for runs."""
-    return tuple(filter(_is_for_watch, configured_thresholds(settings)))
+    return tuple(filter(_needs_no_load, configured_thresholds(settings)))
 
 
-def _is_for_watch(threshold: Threshold) -> bool:
+def _needs_no_load(threshold: Threshold) -> bool:
     of = threshold.definition
     needs_writes = of.field in ("first_write_s", "recover90_s")
     return of.family is Family.ELECTIONS and threshold.scenario is None and not needs_writes

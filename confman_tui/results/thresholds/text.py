@@ -56,8 +56,8 @@ def _significant_digits(value: float, digits: int) -> str:
 def current_value_text(threshold: ThresholdResult) -> str:
     if threshold.value is None:
         return STATE_LABELS[threshold.state]
-    words = format_threshold_value(threshold.value, threshold.unit, threshold.limit)
-    return f"not yet ({words})" if threshold.state is ThresholdState.OPEN else words
+    text = format_threshold_value(threshold.value, threshold.unit, threshold.limit)
+    return f"not yet ({text})" if threshold.state is ThresholdState.OPEN else text
 
 
 def threshold_state_text(threshold: ThresholdResult) -> str:
@@ -92,8 +92,8 @@ def threshold_count_text(thresholds: Sequence[ThresholdResult]) -> str:
             )
     if parts:
         return ", ".join(parts)
-    held = sum(threshold.state is ThresholdState.HELD for threshold in thresholds)
-    return f"{held} {many} passed" if held == whole else f"{held} of {whole} {many} passing"
+    passed = sum(threshold.state is ThresholdState.HELD for threshold in thresholds)
+    return f"{passed} {many} passed" if passed == whole else f"{passed} of {whole} {many} passing"
 
 
 def threshold_lines(results: Sequence[ScenarioResult]) -> list[str]:

@@ -42,11 +42,11 @@ class Roles:
         """Whether the latest leader was reported with its predecessor's term."""
 
     def copy(self) -> Roles:
-        kept = copy(self)
+        clone = copy(self)
         for name in ("leader", "term", "leader_of", "_changes"):
-            setattr(kept, name, getattr(self, name).copy())
-        kept.nodes = {node: track.copy() for node, track in self.nodes.items()}
-        return kept
+            setattr(clone, name, getattr(self, name).copy())
+        clone.nodes = {node: track.copy() for node, track in self.nodes.items()}
+        return clone
 
     def update(self, news: ClusterView | Fact) -> None:
         match news:

@@ -58,10 +58,10 @@ class RunTimeline:
         """Downtime that was still open when write attempts ceased, cut off at that moment."""
 
     def copy(self) -> RunTimeline:
-        kept = copy(self)
+        clone = copy(self)
         for name in ("faults", "windows", "streams", "watched", "roles", "_abandoned"):
-            setattr(kept, name, getattr(self, name).copy())
-        return kept
+            setattr(clone, name, getattr(self, name).copy())
+        return clone
 
     def add_event(self, event: object) -> None:
         match event:
@@ -229,10 +229,10 @@ def _unsorted_incidents(result: ScenarioResult, name: NodeNamer) -> Iterator[Inc
             at = fault.at - one.offset_s + one.returned_early_s
             yield Incident(at, IncidentKind.OTHER, f"{name(one.node)} returned early, before the fault was undone")
         if (ran := one.command) is not None:
-            for after_s, words in ((ran.returned_s, ran.problem or "returned"), (ran.seen_s, "took effect")):
+            for after_s, text in ((ran.returned_s, ran.problem or "returned"), (ran.seen_s, "took effect")):
                 if after_s is not None:
                     yield Incident(
-                        fault.at - one.offset_s + after_s, IncidentKind.OTHER, f"the command {words}: {ran.line}"
+                        fault.at - one.offset_s + after_s, IncidentKind.OTHER, f"the command {text}: {ran.line}"
                     )
     for changed in result.rate_changes:
         yield Incident(started + changed.after_s, IncidentKind.LOAD, f"rate {changed.rate:g}/s")
@@ -287,13 +287,13 @@ def election_cause_text(election: Election, name: NodeNamer = short_node) -> str
 
 def election_text(election: Election, name: NodeNamer = short_node) -> str:
     how = "leads again, still" if election.stalled else "took over" if election.transfer else "elected"
-    words = f"{name(election.new_leader)} {how} in term {election.term_after}"
+    text = f"{name(election.new_leader)} {how} in term {election.term_after}"
     if election.term_after is None:
-        words = f"{name(election.new_leader)} {'leads again' if election.stalled else 'elected'}"
+        text = f"{name(election.new_leader)} {'leads again' if election.stalled else 'elected'}"
     if election.new_leader is None:
-        words = "election without a winner"
-    words += "" if election.serving_s is None else f" after {election.serving_s:.2f} s"
-    return "; ".join(filter(None, (words, election_cause_text(election, name))))
+        text = "election without a winner"
+    text += "" if election.serving_s is None else f" after {election.serving_s:.2f} s"
+    return "; ".join(filter(None, (text, election_cause_text(election, name))))
 
 
 def stalled_writes_text(election: Election, name: NodeNamer = short_node) -> str:
@@ -304,9 +304,9 @@ def stalled_writes_text(election: Election, name: NodeNamer = short_node) -> str
 
 
 def outage_text(outage: Outage, name: NodeNamer = short_node) -> str:
-    words = f"write downtime {outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
-    words += ", until the end of the run" if outage.lasting else ""
-    return "; ".join(filter(None, (words, outage_cause(outage, name))))
+    text = f"write downtime {outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
+    text += ", until the end of the run" if outage.lasting else ""
+    return "; ".join(filter(None, (text, outage_cause(outage, name))))
 
 
 def outage_cause(outage: Outage, name: NodeNamer = short_node) -> str:

@@ -37,15 +37,15 @@ class Track(Generic[V]):
         """Drop values of the older half that lasted less than half a second and then, if needed, the oldest ones."""
         half = self.MAX_CHANGES // 2
         starts, values = self._starts, self._values
-        kept = [0, *(i for i in range(1, half) if starts[i + 1] - starts[i] >= 0.5), *range(half, len(starts))]
-        kept = kept[max(0, len(kept) - self.MAX_CHANGES * 3 // 4) :]
-        self._starts = [starts[i] for i in kept]
-        self._values = [values[i] for i in kept]
+        result = [0, *(i for i in range(1, half) if starts[i + 1] - starts[i] >= 0.5), *range(half, len(starts))]
+        result = result[max(0, len(result) - self.MAX_CHANGES * 3 // 4) :]
+        self._starts = [starts[i] for i in result]
+        self._values = [values[i] for i in result]
 
     def copy(self) -> Track[V]:
-        kept: Track[V] = Track()
-        kept._starts, kept._values = list(self._starts), list(self._values)
-        return kept
+        result: Track[V] = Track()
+        result._starts, result._values = list(self._starts), list(self._values)
+        return result
 
     @property
     def last(self) -> V | None:

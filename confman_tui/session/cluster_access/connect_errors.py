@@ -58,16 +58,16 @@ async def check_access(settings: Settings, client: ClusterClient, view: ClusterV
         return
     try:
         async with asyncio.timeout(LOGIN_WITHIN_S):
-            answer = await client.invoke(node, client.system.status_request)
+            response = await client.invoke(node, client.system.status_request)
     except (ClusterError, TimeoutError):
         return
-    if answer.outcome.meaning not in UNKNOWN_CLIENT or await _cannot_check_tokens(settings, client.system, node):
+    if response.outcome.meaning not in UNKNOWN_CLIENT or await _cannot_check_tokens(settings, client.system, node):
         return
     try:
-        client.system.status(answer.status, answer.body)
+        client.system.status(response.status, response.body)
     except StatusError as error:
         raise ClusterError(f"{node} {error}{await _leadership_hint(settings, client.system, node)}") from None
-    raise error_of(answer, node, client.system)
+    raise error_of(response, node, client.system)
 
 
 async def why_no_leader(settings: Settings, system: System, view: ClusterView) -> str:
@@ -75,8 +75,8 @@ async def why_no_leader(settings: Settings, system: System, view: ClusterView) -
     if _any_node_reports_status(view):
         return ""
     for node in view.nodes:
-        if node.state is NodeState.WRONG and (words := await _leadership_hint(settings, system, node.node)):
-            return words
+        if node.state is NodeState.WRONG and (text := await _leadership_hint(settings, system, node.node)):
+            return text
     found = await _diagnoses(settings, [node.node for node in view.nodes if node.state is not NodeState.SILENT], None)
     return f"; {found[0].text}" if found else ""
 
@@ -91,8 +91,8 @@ async def _leadership_hint(settings: Settings, system: System, node: str) -> str
         return f"; {node} has no leader, and without one Consul refuses valid tokens too"
     if system is not ETCD or settings.no_metrics:
         return ""
-    words = await etcd_leadership(node, context_for([node], TlsOptions.of(settings)))
-    return f"; by its metrics, {node} {words}" if words else ""
+    text = await etcd_leadership(node, context_for([node], TlsOptions.of(settings)))
+    return f"; by its metrics, {node} {text}" if text else ""
 
 
 def _any_node_reports_status(view: ClusterView) -> bool:

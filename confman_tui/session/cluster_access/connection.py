@@ -114,7 +114,7 @@ class ClusterConnection:
         self._emit = emit
         self._stop = stop
         self._clock = clock
-        self._users_nodes: ExternalNodes | None = None
+        self._external: ExternalNodes | None = None
         self._certificates: asyncio.TimerHandle | asyncio.Task[None] | None = None
         self._probe_paused: asyncio.Task[None] | None = None
         self.connection_limit: ConnectionLimit | None = None
@@ -127,10 +127,10 @@ class ClusterConnection:
         access = replace(found.access, consistency="")
         written = WrittenKeys() if self.system.facts.is_plugin else None
         make_client = partial(KeyByKeyClient, written) if written else partial(ClusterClient)
-        asking = partial(make_client, self.api_key, nodes=nodes, tls=context_for(nodes, options), access=access)
-        self.client = asking(timeout_s=max(CONTROL_TIMEOUT_S, timeout_s))
-        self.data_client = asking(timeout_s=max(DATA_TIMEOUT_S, timeout_s))
-        watching = ObserverOptions(
+        new_client = partial(make_client, self.api_key, nodes=nodes, tls=context_for(nodes, options), access=access)
+        self.client = new_client(timeout_s=max(CONTROL_TIMEOUT_S, timeout_s))
+        self.data_client = new_client(timeout_s=max(DATA_TIMEOUT_S, timeout_s))
+        polling = ObserverOptions(
             nodes,
             self.api_key,
             WatchPace(settings.poll_s, settings.poll_alert_s, settings.probe_s, settings.poll_timeout_s),
@@ -142,7 +142,7 @@ class ClusterConnection:
             membership=found.membership,
             discover=settings.discover,
         )
-        self.monitor = Monitor(watching, emit, self.on_view, clock)
+        self.monitor = Monitor(polling, emit, self.on_view, clock)
         if demo is not None:
             longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
             self.monitor.facts = replace(self.monitor.facts, longest_election_timeout_s=longest_s)
@@ -187,7 +187,7 @@ class ClusterConnection:
         return CpuMeter(
             self.nodes,
             own_pids=(lambda: demo.pids) if demo is not None else None,
-            answering=self.monitor.responding,
+            responding=self.monitor.responding,
             load_thread=lambda: engine.thread_id,
         )
 
@@ -206,10 +206,8 @@ class ClusterConnection:
         if demo is not None:
             return FaultInjector(log, demo, means, ended=lambda: demo.ended, clock=clock)
         logs = paths.writable_folder_or_fallback(paths.state_dir())
-        self._users_nodes = ExternalNodes(
-            self.nodes, means, logs, monitor.machine.names.own_name, clock, log.member_name
-        )
-        return FaultInjector(log, self._users_nodes, means, clock=clock)
+        self._external = ExternalNodes(self.nodes, means, logs, monitor.machine.names.own_name, clock, log.member_name)
+        return FaultInjector(log, self._external, means, clock=clock)
 
     # -- what the monitor calls
 
@@ -386,11 +384,11 @@ class ClusterConnection:
     async def close(self) -> None:
         """Resume paused nodes, and end the polls, the connections and the demo cluster's processes."""
         self.incidents.injector.resume_all()
-        if self._users_nodes is not None:
+        if self._external is not None:
             for down in self.incidents.tracker.left_down():
                 self._emit(NoticeGiven(Level.WARNING, down.text, self._clock(), calls_for=down.code))
             # while the nodes are still polled, which shows what a command did
-            for left in await asyncio.to_thread(self._users_nodes.close):
+            for left in await asyncio.to_thread(self._external.close):
                 self._emit(NoticeGiven(Level.ERROR, left.sentence, self._clock(), calls_for=EXIT_UNAVAILABLE))
         if self._certificates is not None:
             self._certificates.cancel()

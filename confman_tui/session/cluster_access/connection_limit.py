@@ -39,14 +39,14 @@ class ConnectionLimit:
         setting = client.system.facts.connection_limit_setting
         limits: list[int] = []
 
-        async def ask(node: str) -> None:
+        async def read_limit(node: str) -> None:
             with contextlib.suppress(ClusterError, TimeoutError):
                 async with asyncio.timeout(STATUS_TIMEOUT_S):
                     if (limit := (await client.status(node)).connection_limit) is not None:
                         limits.append(limit)
 
         if setting:
-            await asyncio.gather(*map(ask, nodes))
+            await asyncio.gather(*map(read_limit, nodes))
         lowest = min(filter(None, limits or [client.system.facts.connection_limit]), default=0)
         return cls(lowest, setting) if lowest else None
 

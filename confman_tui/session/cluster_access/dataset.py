@@ -220,14 +220,14 @@ class Dataset:
             text = "stopped: data of earlier runs is still there"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
             return
-        kept = len(self._leftovers) - len(removed)
+        in_use = len(self._leftovers) - len(removed)
         self._leftovers = ()
         self._emit(LeftoversFound(()))
         self._emit(
             NoticeGiven(
                 Level.INFO,
                 f"{len(removed)} namespaces of earlier runs {await self.removal_text(removed)}"
-                + (f"; {kept} are in use by this run and go at its end" if kept else ""),
+                + (f"; {in_use} are in use by this run and go at its end" if in_use else ""),
                 self._clock(),
             )
         )
@@ -388,9 +388,9 @@ class Dataset:
         await self._remove((*self.namespaces, *SHARED_NAMESPACES), asyncio.Event())
         await self.release()
         self.dirty = False
-        if words := self._client.system.facts.after_cleaning:
+        if note := self._client.system.facts.after_cleaning:
             removed = await self.removal_text((*self.namespaces, *workload_namespaces(self.tier.name)))
-            self._emit(NoticeGiven(Level.INFO, f"the benchmark's keys are {removed}; {words}", self._clock()))
+            self._emit(NoticeGiven(Level.INFO, f"the benchmark's keys are {removed}; {note}", self._clock()))
 
     async def release(self) -> None:
         lease, self._lease = self._lease, None

@@ -28,8 +28,8 @@ def configured_system(name: str, settings: Settings) -> System:
         if settings.namespaces:
             raise UsageError(f"--namespace is not available for {title}: only keys that begin with bench- are read")
         if (settings.command == CLEAN or settings.no_cleanup) and not system.facts.lists_keys:
-            asked = "--no-cleanup" if settings.no_cleanup else CLEAN
-            raise UsageError(f"{asked} needs a plug-in with `keys`: without it, {title}'s leftovers can't be found")
+            needs = "--no-cleanup" if settings.no_cleanup else CLEAN
+            raise UsageError(f"{needs} needs a plug-in with `keys`: without it, {title}'s leftovers can't be found")
     return system
 
 

@@ -43,11 +43,11 @@ class EventCodec(LineDecoder):
 
 def _with_bucketed_latencies(sample: SecondSample) -> SecondSample:
     counts: Counter[int] = Counter()
-    held = counts.get
+    item = counts.get
     for value, count in sample.latencies.items():
         shift = max(value.bit_length() - _LATENCY_BITS, 0)
         slot = value >> shift << shift
-        counts[slot] = held(slot, 0) + count
+        counts[slot] = item(slot, 0) + count
     return replace(sample, latencies=counts)
 
 
@@ -64,8 +64,8 @@ def _replace_lone_surrogates(value: Any) -> Any:
         case str():
             return value.encode("utf-8", "replace").decode()
         case dict():
-            return {_replace_lone_surrogates(key): _replace_lone_surrogates(held) for key, held in value.items()}
+            return {_replace_lone_surrogates(key): _replace_lone_surrogates(item) for key, item in value.items()}
         case list() | tuple():
-            return [_replace_lone_surrogates(held) for held in value]
+            return [_replace_lone_surrogates(item) for item in value]
         case _:
             return value

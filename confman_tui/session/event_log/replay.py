@@ -88,7 +88,7 @@ class ReplayClock:
 
     def __init__(self, start: float, end: float, real: Clock = now) -> None:
         self.start, self.end = start, end
-        self._real = real
+        self._real_clock = real
         self._anchor = (real(), start)
         self._speed = 1.0
         self._paused = False
@@ -97,7 +97,7 @@ class ReplayClock:
         since, position = self._anchor
         if self._paused:
             return position
-        return min(self.end, position + (self._real() - since) * self._speed)
+        return min(self.end, position + (self._real_clock() - since) * self._speed)
 
     @property
     def position(self) -> float:
@@ -116,7 +116,7 @@ class ReplayClock:
         return self() >= self.end
 
     def seek(self, at: float) -> None:
-        self._anchor = (self._real(), min(max(at, self.start), self.end))
+        self._anchor = (self._real_clock(), min(max(at, self.start), self.end))
 
     def pause(self, paused: bool = True) -> None:
         self.seek(self())

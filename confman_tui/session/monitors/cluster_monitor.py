@@ -223,9 +223,9 @@ class Monitor:
         stranger = (
             f"; leader {view.unconfigured_leader} is not among --nodes" if view.unconfigured_leader is not None else ""
         )
-        lacking = f"{self._local_limit_text}; " if self._local_limit_text else ""
+        local_limit = f"{self._local_limit_text}; " if self._local_limit_text else ""
         slow = "; --poll-timeout gives slow nodes more time" * all(one.state is NodeState.SILENT for one in view.nodes)
-        return f"{lacking}{term}{', '.join(parts)}{stranger}{slow}"
+        return f"{local_limit}{term}{', '.join(parts)}{stranger}{slow}"
 
     async def wait_for(self, condition: Callable[[ClusterView], bool], deadline_s: float) -> bool:
         """Wait until the view fulfils a condition; False if it does not within the deadline."""
@@ -299,9 +299,12 @@ class Monitor:
             self.listener.on_fact(fact)
 
     def _on_poll(self, poll: Poll) -> None:
-        lacking, self._local_limit_text = self._local_limit_text, poll.detail if poll.kind is PollKind.NOT_SENT else ""
+        local_limit, self._local_limit_text = (
+            self._local_limit_text,
+            poll.detail if poll.kind is PollKind.NOT_SENT else "",
+        )
         if self._local_limit_text:
-            if self._local_limit_text != lacking:
+            if self._local_limit_text != local_limit:
                 self._on_observer_trouble(f"the nodes can't be polled; {self._local_limit_text}")
             return
         if poll.kind is PollKind.UNTRUSTED:

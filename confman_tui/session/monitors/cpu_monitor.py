@@ -23,7 +23,7 @@ from confman_tui.session.events import GeneratorWatched, Sink
 _Key = TypeVar("_Key", int, str)
 
 PERIOD_S = 1.0
-LEAD_S = 0.03
+READ_AHEAD_S = 0.03
 """A reading is taken this long before the end of the run's second, so that it is ready when the sample comes."""
 MIN_READING_INTERVAL_S = 0.25
 CHILD_SEARCH_INTERVAL_S = 5.0
@@ -65,7 +65,7 @@ class CpuMeter:
         nodes: Collection[str],
         *,
         own_pids: Callable[[], Mapping[str, int]] | None,
-        answering: Callable[[], Collection[str]],
+        responding: Callable[[], Collection[str]],
         load_thread: Callable[[], int | None] = lambda: None,
         monotonic: Callable[[], float] = time.monotonic,
     ) -> None:
@@ -73,7 +73,7 @@ class CpuMeter:
         nodes are looked up. ``load_thread`` returns the native ID of the load's thread."""
         self._nodes = tuple(nodes)
         self._own_pids = own_pids
-        self._answering = answering
+        self._responding = responding
         self._load_thread = load_thread
         self._monotonic = monotonic
         self._local: tuple[str, ...] | None = None
@@ -85,9 +85,9 @@ class CpuMeter:
         self._search_s = MIN_NODE_SEARCH_INTERVAL_S
         self._at: float | None = None
         self._machine: tuple[float, float] | None = None
-        self._wait: tuple[int, float] | None = None
+        self._last_wait: tuple[int, float] | None = None
         """The load's thread, and how long it had waited for a core at the last reading."""
-        self._before: dict[int, float] = {}
+        self._cpu_s_by_pid: dict[int, float] = {}
 
     def read(self) -> CpuReading:
         """Return the CPU use since the last call; the first call only takes the starting values."""
@@ -102,7 +102,7 @@ class CpuMeter:
         spent: dict[int, float] = {self._pid: time.process_time()}
         _collect_cpu_times(self._children, spent)
         _collect_cpu_times(self._node_processes, spent)
-        before, self._before = self._before, spent
+        before, self._cpu_s_by_pid = self._cpu_s_by_pid, spent
         used = {pid: max(0.0, cpu - before[pid]) for pid, cpu in spent.items() if pid in before}
         if seconds <= 0:
             return CpuReading(0.0, None, None, {})
@@ -112,13 +112,13 @@ class CpuMeter:
 
     def _read_run_queue_share(self, seconds: float) -> float | None:
         thread = self._load_thread()
-        before, self._wait = self._wait, None
+        before, self._last_wait = self._last_wait, None
         if thread is None:
             return None
         wait = run_queue_wait_s(thread)
         if wait is None:
             return None
-        self._wait = (thread, wait)
+        self._last_wait = (thread, wait)
         if before is None or before[0] != thread or seconds <= 0:
             return None
         return min(1.0, max(0.0, (wait - before[1]) / seconds))
@@ -163,8 +163,8 @@ class CpuMeter:
             return
         if self._local is None:
             self._local = local_nodes(self._nodes)
-        answering = self._answering()
-        missing = [node for node in self._local if node in answering and node not in self._node_processes]
+        responding = self._responding()
+        missing = [node for node in self._local if node in responding and node not in self._node_processes]
         if not missing:
             self._search_s = MIN_NODE_SEARCH_INTERVAL_S
         elif at - self._search_at >= self._search_s:
@@ -205,15 +205,15 @@ class GeneratorMonitor:
         self._loop_lag = loop_lag
         self._emit = emit
         self._clock = clock
-        self._phase = 0.0
+        self._aligned_at = 0.0
         self._last_tui_report: tuple[float, float] | None = None
         self._wake = asyncio.Event()
         self._has_read = asyncio.Event()
         self._task: asyncio.Task[None] | None = None
 
     def start(self) -> None:
-        self._phase = self._clock()
-        self._task = asyncio.create_task(self._watch(), name="generator watch")
+        self._aligned_at = self._clock()
+        self._task = asyncio.create_task(self._sample_forever(), name="generator watch")
 
     async def stop(self) -> None:
         task, self._task = self._task, None
@@ -241,12 +241,12 @@ class GeneratorMonitor:
 
     def align(self, at: float) -> None:
         """Schedule further readings just before the end of each of the run's seconds; ``at`` is such an end."""
-        self._phase = at - LEAD_S
+        self._aligned_at = at - READ_AHEAD_S
 
-    async def _watch(self) -> None:
+    async def _sample_forever(self) -> None:
         await asyncio.to_thread(self._meter.read)
         while True:
-            wait = PERIOD_S - (self._clock() - self._phase) % PERIOD_S
+            wait = PERIOD_S - (self._clock() - self._aligned_at) % PERIOD_S
             # a timer may fire slightly early, and shares of such a short time would be meaningless
             with suppress(TimeoutError):
                 async with asyncio.timeout(wait if wait >= MIN_READING_INTERVAL_S else wait + PERIOD_S):

@@ -34,9 +34,9 @@ class ElectionStrain:
         # one that was elected again is the old leader, and named once
         names = {election.new_leader: "the new one", election.old_leader: "the old leader"}
         found = [
-            words
+            text
             for node in dict.fromkeys((election.old_leader, election.new_leader))
-            if node is not None and (words := self._strain_text(node, names[node], _term_advanced_at(election)))
+            if node is not None and (text := self._strain_text(node, names[node], _term_advanced_at(election)))
         ]
         return replace(election, evidence="; ".join([election.evidence, *found]))
 

@@ -30,13 +30,13 @@ _KEEP_FAST_EVERY_S = 1.0
 class FaultTracker:
     """Injects faults and emits `FaultCaused` when they are observed. Used on the session's loop."""
 
-    def __init__(self, monitor: Monitor, injector: FaultInjector, returns: RecoveryTimer, emit: Sink) -> None:
+    def __init__(self, monitor: Monitor, injector: FaultInjector, recovery_timer: RecoveryTimer, emit: Sink) -> None:
         self.injector = injector
         self.log = injector.log
         self._monitor = monitor
-        self._recovery_timer = returns
+        self._recovery_timer = recovery_timer
         self._emit = emit
-        self._kept_fast_at = 0.0
+        self._sped_up_at = 0.0
         self._leaderless_since: float | None = None
 
     async def prepare(self, kind: FaultKind, target: str, nodes: Sequence[str], *, by: str) -> None:
@@ -76,22 +76,22 @@ class FaultTracker:
         self.log.observe(view)
         self._report_changes()
         self._undo_if_leaderless(view)
-        if view.at - self._kept_fast_at > _KEEP_FAST_EVERY_S and self.unsettled():
-            self._kept_fast_at = view.at
+        if view.at - self._sped_up_at > _KEEP_FAST_EVERY_S and self.unsettled():
+            self._sped_up_at = view.at
             self._monitor.observer.poll_faster("a fault or a recovery is in progress")
 
     def _undo_if_leaderless(self, view: ClusterView) -> None:
         """Undo faults that cause an unintended outage. A leader under which no write succeeds counts as none."""
-        held = [cycle for cycle in self.log.awaiting_undo() if cycle.ended_at is None]
+        active = [cycle for cycle in self.log.awaiting_undo() if cycle.ended_at is None]
         working = view.leader is not None and self._monitor.open_window is None
-        if working or not held or any(cycle.may_lose_quorum for cycle in held):
+        if working or not active or any(cycle.may_lose_quorum for cycle in active):
             self._leaderless_since = None
             return
         self._leaderless_since = self._leaderless_since or view.at
         leaderless_s = view.at - self._leaderless_since
-        if leaderless_s < LEADERLESS_TIMEOUTS * held[0].limits.election_timeout_s:
+        if leaderless_s < LEADERLESS_TIMEOUTS * active[0].limits.election_timeout_s:
             return
-        for cycle in held:
+        for cycle in active:
             if cycle.leaderless_s is None:
                 cycle.leaderless_s = leaderless_s
                 # A drill or a schedule fails through its verdict, but a key may be pressed outside any run.
@@ -156,8 +156,8 @@ class FaultTracker:
                     self._emit(FaultCaused(cycle.undo))
                 case FaultTransition.UNDO_FAILED if cycle.undo is not None:
                     self._notice(f"{cycle.undo.kind} {name}: {cycle.undo_problem}", warn=True)
-                case FaultTransition.RETURNED_EARLY if (returned := external_undo(cycle)) is not None:
-                    self._on_took_effect(returned)
+                case FaultTransition.RETURNED_EARLY if (undo := external_undo(cycle)) is not None:
+                    self._on_took_effect(undo)
                     self._notice(report.external_undo_text(cycle), warn=True)
                 case FaultTransition.OVERDUE:
                     self._notice(report.left_down_text(cycle, self.injector.remedy), warn=True)

@@ -10,7 +10,7 @@ from confman_tui.cluster.states import ClusterView, NodeState, Poll
 from confman_tui.session.events import HealthChanged, Sink
 from confman_tui.systems.vitals import HealthLimits
 
-EVERY_S = 1.0
+INTERVAL_S = 1.0
 UNSETTLED_EVERY_S = 0.25
 UNDER_LOAD_EVERY_S = 5.0
 """The interval during an undisturbed run, where any work on this thread delays the load's requests."""
@@ -31,9 +31,11 @@ class HealthMonitor:
         if self.current is None:
             self._first_poll_at = min(self._first_poll_at, view.at)
             due = all(node.state is not NodeState.UNKNOWN for node in view.nodes)
-            due = due and (view.at - self._first_poll_at >= EVERY_S or self.tracker.assess(view).settled)
+            due = due and (view.at - self._first_poll_at >= INTERVAL_S or self.tracker.assess(view).settled)
         else:
-            every_s = UNSETTLED_EVERY_S if not self.current.settled else UNDER_LOAD_EVERY_S if under_load else EVERY_S
+            every_s = (
+                UNSETTLED_EVERY_S if not self.current.settled else UNDER_LOAD_EVERY_S if under_load else INTERVAL_S
+            )
             due = urgent or view.at - self.current.at >= every_s
         if due:
             self.refresh(view)

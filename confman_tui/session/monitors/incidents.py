@@ -55,7 +55,7 @@ class IncidentTracker:
             transfers=facts.transfers_leadership,
         )
         self._strain = ElectionStrain(monitor.metrics)
-        self._stuck = StalledWriteCounter(monitor.recorder.slow)
+        self._stalled = StalledWriteCounter(monitor.recorder.slow)
         self.stalls = StallLog()
         self._stalling: dict[float, Election] = {}
         """By origin, the elections whose client stall is not known yet."""
@@ -101,9 +101,9 @@ class IncidentTracker:
         if self.stalls.idle and not self._monitor.recording_writes:
             self._report_stalls(final=True)
         self._report_elections(self._strain.pop_newly_explained(drained.at), explained=True)
-        self._report_elections(self._stuck.updated_elections(drained.at), freed=True)
-        for returned in self._recovery_timer.tick(drained.at):
-            self._report_recovery(returned)
+        self._report_elections(self._stalled.updated_elections(drained.at), freed=True)
+        for recovery in self._recovery_timer.tick(drained.at):
+            self._report_recovery(recovery)
 
     def on_sample(self, sample: SecondSample) -> None:
         for start, end, ok, failed in sample.reads_within:
@@ -117,14 +117,14 @@ class IncidentTracker:
             if election is not waiting or final:
                 del self._stalling[election.origin]
             if election is not waiting:
-                self.elections = [election if held is waiting else held for held in self.elections]
+                self.elections = [election if other is waiting else other for other in self.elections]
                 self._emit(ElectionMeasured(election, stall_ended=True))
 
     def load_changed(self) -> None:
         """Note that writers started or stopped, so that throughput before and after is not compared."""
         at = self._clock()
         self._election_meter.load_changed(at)
-        self._stuck.load_ended = True
+        self._stalled.load_ended = True
         self.stalls.load_ended()
         self._report_stalls(final=True)
         self._recovery_timer.load_changed(at)
@@ -135,7 +135,7 @@ class IncidentTracker:
     def _report_elections(self, elections: Sequence[Election], *, explained: bool = False, freed: bool = False) -> None:
         for measured in elections:
             known = explained or freed
-            election = self._stuck.with_stalled_writes(
+            election = self._stalled.with_stalled_writes(
                 measured if known else self._strain.with_strain_evidence(measured)
             )
             if (text := graceful_kill_text(election)) and all(one.origin != election.origin for one in self.elections):
@@ -145,19 +145,19 @@ class IncidentTracker:
                 election = self.stalls.with_client_stall(election, final=True)
             else:
                 self._stalling[election.origin] = election
-            self.elections = [held for held in self.elections if held.origin != election.origin]
+            self.elections = [other for other in self.elections if other.origin != election.origin]
             self.elections.append(election)
             self._recovery_timer.on_election(election, over=True)
             self._emit(ElectionMeasured(election, explained, freed))
 
     def recovery_after(self, ended: Fault) -> NodeRecovery | None:
         """Return the recovery that followed this undo, as far as it is known; None if it ended no fault."""
-        held = next((held for held in self.recoveries if (held.node, held.at) == (ended.node, ended.at)), None)
-        return held or self._recovery_timer.so_far(ended)
+        other = next((other for other in self.recoveries if (other.node, other.at) == (ended.node, ended.at)), None)
+        return other or self._recovery_timer.so_far(ended)
 
-    def _report_recovery(self, returned: NodeRecovery) -> None:
-        self._monitor.observer.end_recovery_tracking(returned.node)
-        key = (returned.node, returned.at)
-        self.recoveries = [held for held in self.recoveries if (held.node, held.at) != key]
-        self.recoveries.append(returned)
-        self._emit(ReturnMeasured(returned))
+    def _report_recovery(self, recovery: NodeRecovery) -> None:
+        self._monitor.observer.end_recovery_tracking(recovery.node)
+        key = (recovery.node, recovery.at)
+        self.recoveries = [other for other in self.recoveries if (other.node, other.at) != key]
+        self.recoveries.append(recovery)
+        self._emit(ReturnMeasured(recovery))

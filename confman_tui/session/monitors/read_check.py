@@ -24,7 +24,7 @@ from confman_tui.settings.scenarios import DRILL_NAME
 
 SLOTS_PER_SECOND = 20
 EMIT_INTERVAL_S = 0.5
-QUIET_S = 5.0
+STALE_PERIOD_GAP_S = 5.0
 """After this long without a stale read, the next one begins a new period."""
 
 
@@ -90,23 +90,23 @@ class ReadCheck:
 
     def _check_read(self, read: Operation) -> None:
         slot = floor(read.start * SLOTS_PER_SECOND) / SLOTS_PER_SECOND
-        broken = None
+        stale = None
         if not read.ok:
             self._slots[slot]["refused"] += 1
         else:
-            broken = self._registers[read.key].check_read(read, self._faults())
-            self._slots[slot]["stale" if broken is not None else "fresh"] += 1
-        if broken is not None:
-            self._note_stale(broken)
+            stale = self._registers[read.key].check_read(read, self._faults())
+            self._slots[slot]["stale" if stale is not None else "fresh"] += 1
+        if stale is not None:
+            self._note_stale(stale)
         if self._emitting is None:
             self._emitting = asyncio.get_running_loop().call_later(EMIT_INTERVAL_S, self._emit_now)
 
-    def _note_stale(self, broken: StaleRead) -> None:
-        if broken.at - self._stale_at > QUIET_S and self._first is None:
-            self._first = broken
-        self._stale_at = max(self._stale_at, broken.at)
-        if ReadGuarantee.FRESH in broken.broke and (self._oldest is None or _age(broken) > _age(self._oldest)):
-            self._oldest = broken
+    def _note_stale(self, stale: StaleRead) -> None:
+        if stale.at - self._stale_at > STALE_PERIOD_GAP_S and self._first is None:
+            self._first = stale
+        self._stale_at = max(self._stale_at, stale.at)
+        if ReadGuarantee.FRESH in stale.broke and (self._oldest is None or _age(stale) > _age(self._oldest)):
+            self._oldest = stale
 
     def _emit_now(self) -> None:
         if self._emitting is not None:

@@ -49,9 +49,9 @@ def planned_streams(plan: RunPlan) -> tuple[int, int, int]:
         raise UsageError(f"{name} needs {lacking}, and {title}'s API has no such operation; it runs on etcd and Consul")
     if watchers > system.max_watchers:
         raise UsageError(f"{name} has {watchers:,} watchers; at most {system.max_watchers:,} are allowed on {title}")
-    ttl_s, (least, most) = workload.lease_ttl_s or system.ttl_s, system.ttl_range_s
-    if leases and (ttl_s % 1 or not least <= ttl_s <= most):
-        raise UsageError(f"{name}: lease_ttl is {ttl_s:g} s; {title} takes whole seconds from {least} to {most:,}")
+    ttl_s, (low, high) = workload.lease_ttl_s or system.ttl_s, system.ttl_range_s
+    if leases and (ttl_s % 1 or not low <= ttl_s <= high):
+        raise UsageError(f"{name}: lease_ttl is {ttl_s:g} s; {title} takes whole seconds from {low} to {high:,}")
     if ttl_s < (needed := math.ceil(leases * MIN_RENEWALS_PER_TTL / MAX_RENEWALS_PER_S)):
         raise UsageError(
             f"{name}: {leases:,} leases need a lease_ttl of at least {needed} s, not {ttl_s:g} s, "

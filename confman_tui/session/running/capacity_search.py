@@ -50,8 +50,8 @@ async def run_capacity(
     Raises UsageError if no trial is possible, ClusterError without a leader (finished trials are saved)."""
     refuse_writes(session.settings.read_only, (name,))
     scenario = session.settings.scenario(name)
-    asked = configured_thresholds(replace(session.settings, thresholds=tuple(thresholds)))
-    search = _Search(session, scenario, Objective.of(asked, scenario, step_s), step_s, max_rate)
+    configured = configured_thresholds(replace(session.settings, thresholds=tuple(thresholds)))
+    search = _Search(session, scenario, Objective.of(configured, scenario, step_s), step_s, max_rate)
     session.begin_activity()
     await search.prepare()
     for number in range(1, session.settings.repeat + 1):
@@ -94,29 +94,29 @@ class _Search:
         manifest = manifest_fields_of_plan(plan_for(session, scenario, self._step(self._start)), 0)
         manifest |= {"users": session.settings.users, "rate": None, "entries_before": None, "duration_s": None}
         manifest |= {"objective": found.objective, "repeat": number, "repeats": session.settings.repeat}
-        with SeriesSaver(session, series, manifest) as keeper:
+        with SeriesSaver(session, series, manifest) as saver:
             cut_short = "the search was stopped"
             try:
-                cut_short = await self._run_trials(keeper)
+                cut_short = await self._run_trials(saver)
             except StoppedError:
                 pass
             except ConfmanTuiError as error:
                 cut_short = str(error)
                 raise
             finally:
-                found = replace(keeper.series.capacity or found, next_rate=None, cut_short=cut_short)
+                found = replace(saver.series.capacity or found, next_rate=None, cut_short=cut_short)
                 if (best := found.best_trial) is not None:
-                    found = replace(found, unmet=self._objective.unmet(keeper.series.points[best].results[0]))
-                keeper.series = replace(keeper.series, capacity=found)
+                    found = replace(found, unmet=self._objective.unmet(saver.series.points[best].results[0]))
+                saver.series = replace(saver.series, capacity=found)
                 if not found.trials:
-                    session.emit(SeriesStepEnded(keeper.series))
+                    session.emit(SeriesStepEnded(saver.series))
         return found.confirmed and found.safe_rate == inf
 
-    async def _run_trials(self, keeper: SeriesSaver) -> str:
+    async def _run_trials(self, saver: SeriesSaver) -> str:
         """Run trials until the search ends; returns `Capacity.cut_short`. Raises StoppedError."""
         session = self._session
         while True:
-            series, found = keeper.series, keeper.series.capacity
+            series, found = saver.series, saver.series.capacity
             assert found is not None
             rate, why = await self._next_rate(found)
             if rate is None:
@@ -135,7 +135,7 @@ class _Search:
                 found,
                 trials=(*found.trials, self._objective.classify_trial(result, self._step_s, idle_s, new_term=new_term)),
             )
-            keeper.series = replace(series, wanted=(*series.wanted, rate), points=points, capacity=found)
+            saver.series = replace(series, wanted=(*series.wanted, rate), points=points, capacity=found)
             if session.stopping():
                 raise StoppedError
             if why := _reason_to_end_search(result, found):

@@ -79,7 +79,7 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         verification,
         cluster.dataset.registry_files,
         reads_verdict=reads,
-        ended_as_meant=open_ended and not session.stop_requested.is_set(),
+        planned_stop=open_ended and not session.stop_requested.is_set(),
         interrupted=session.interrupted,
     )
 

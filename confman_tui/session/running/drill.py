@@ -169,7 +169,7 @@ class LoadedCluster:
         return self._session.clock()
 
     def election_of(self, fault: Fault) -> Election | None:
-        return next((held for held in self._incidents.elections if held.fault == fault), None)
+        return next((one for one in self._incidents.elections if one.fault == fault), None)
 
     def current_election(self) -> Election | None:
         return self._incidents.current_election()
@@ -218,10 +218,10 @@ def with_load_verdict(ended: DrillEnded, load: ScenarioResult | None) -> DrillEn
     if load is None:
         return ended
     found = drill_load_reasons(load)
-    said = [ended.verdict]
-    said += [f"{one.check}: {one.summary}" for one in load.findings if one.check == READS]
-    said += [one.text for one in verdict_of(load).reasons if one.code == EXIT_WORKERS or one.word == GENERATOR_BOUND]
-    said += [words] if (words := threshold_count_text(load.thresholds)) else []
+    parts = [ended.verdict]
+    parts += [f"{one.check}: {one.summary}" for one in load.findings if one.check == READS]
+    parts += [one.text for one in verdict_of(load).reasons if one.code == EXIT_WORKERS or one.word == GENERATOR_BOUND]
+    parts += [counts] if (counts := threshold_count_text(load.thresholds)) else []
     return replace(
         ended,
         requests=load.outcome.requests,
@@ -233,6 +233,6 @@ def with_load_verdict(ended: DrillEnded, load: ScenarioResult | None) -> DrillEn
         findings=(*ended.findings, *load.findings),
         reads_verdict=load.reads_verdict,
         availability=load.availability,
-        verdict="; ".join(said),
+        verdict="; ".join(parts),
         reasons=verdict_from_reasons([*ended.reasons, *found]).reasons,
     )

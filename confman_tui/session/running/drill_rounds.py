@@ -166,9 +166,9 @@ class _Rounds:
 
     def _down_too_long(self, began: float) -> str | None:
         for node in nodes_down(self._log.view):
-            held = self._host.now() - max(began, node.since or began)
-            if held >= self._plan.down_limit_s:
-                return f"{node.node} did not come back: {STATE_TEXT[node.state]} for {held:.0f} s"
+            down_s = self._host.now() - max(began, node.since or began)
+            if down_s >= self._plan.down_limit_s:
+                return f"{node.node} did not come back: {STATE_TEXT[node.state]} for {down_s:.0f} s"
         return None
 
     async def _writes_resume(self, cycle: FaultCycle) -> bool:

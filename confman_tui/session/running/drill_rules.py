@@ -150,5 +150,5 @@ def _verification_text(verification: Verification | None) -> str:
         return violations_text(verification)
     if not verification.conclusive:
         return f"writes not verified ({verification.note})" if verification.inconclusive else "writes not verified"
-    words = "no acknowledged write lost" if not verification.stale else f"{verification.stale} stale writes"
-    return words + among * (verification.checked < verification.acknowledged)
+    text = "no acknowledged write lost" if not verification.stale else f"{verification.stale} stale writes"
+    return text + among * (verification.checked < verification.acknowledged)

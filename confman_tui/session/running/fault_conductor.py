@@ -159,24 +159,26 @@ class FaultConductor:
         overrunning = [
             active.cycle for active in self._active if active.cycle.needs_undo and active.planned_end_s <= step.at_s
         ]
-        returning = {
+        recovering = {
             cycle.node for cycle in (*overrunning, *(one for one in self._log.unrecovered() if one.recovering))
         }
         if not nodes:
             can_elect = view.membership.spare_votes(set(view.responding) - unavailable(self._log).keys()) >= 0
-            return _missing_target_text(step) if returning or (LEADER in (step.target, step.peer) and can_elect) else ""
-        if step.target == MAJORITY and returning:
+            return (
+                _missing_target_text(step) if recovering or (LEADER in (step.target, step.peer) and can_elect) else ""
+            )
+        if step.target == MAJORITY and recovering:
             return "a node is still recovering from an earlier fault"
-        if nodes[0] in returning and (nodes[0] not in view.responding or self._log.awaiting_undo(nodes[0])):
+        if nodes[0] in recovering and (nodes[0] not in view.responding or self._log.awaiting_undo(nodes[0])):
             return f"{nodes[0]} is still recovering from an earlier fault"
-        return self._unintended_quorum_risk(step, kind, nodes[0]) if returning or waited_s < _GRACE_S else ""
+        return self._unintended_quorum_risk(step, kind, nodes[0]) if recovering or waited_s < _GRACE_S else ""
 
     def _unintended_quorum_risk(self, step: FaultStep, kind: FaultKind, node: str) -> str:
         """Return why the fault would cost the quorum although the schedule does not ask for that; else ""."""
-        asked = self._asks_for_quorum_loss(step, node)
-        return "" if asked else self._tracker.injector.quorum_risk(kind, node, peer_of_step(self._log, step))
+        intended = self._intends_quorum_loss(step, node)
+        return "" if intended else self._tracker.injector.quorum_risk(kind, node, peer_of_step(self._log, step))
 
-    def _asks_for_quorum_loss(self, step: FaultStep, node: str) -> bool:
+    def _intends_quorum_loss(self, step: FaultStep, node: str) -> bool:
         membership = self._log.view.membership
         overlapping = {
             node if node in active.cycle.fault.nodes else active.cycle.node
@@ -190,7 +192,7 @@ class FaultConductor:
     def _request(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float) -> bool:
         amount = step.amount if kind is step.kind else None
         peer = peer_of_step(self._log, step) if kind is step.kind else ""
-        keep_quorum = not self._asks_for_quorum_loss(step, node)
+        keep_quorum = not self._intends_quorum_loss(step, node)
         try:
             request = self._tracker.cause(kind, node, BY_SCHEDULE, amount, keep_quorum=keep_quorum, peer=peer)
         except FaultRefusedError as error:

@@ -129,7 +129,7 @@ async def run_scenario(session: Session, scenario: Scenario, step: SeriesStep | 
     compared with, and does not replace, the previous result. Raises ClusterError or UsageError."""
     plan = plan_for(session, scenario, step)
     name = scenario.name if plan.rate is not None else name_with_users(scenario.name, plan.users)
-    kept = PreviousRun(effective_settings(session), name) if step is None else None
+    previous = PreviousRun(effective_settings(session), name) if step is None else None
     done: ScenarioResult | None = None
     for number in range(1, _repeats(session, step) + 1):
         run = await _prepare(session, scenario, step, number)
@@ -143,7 +143,7 @@ async def run_scenario(session: Session, scenario: Scenario, step: SeriesStep | 
             latest = await _finish_run(session, run)
         whole = latest if done is None else merge_repeats(done, latest)
         whole = replace(whole, run_id=run.folder.id if run.folder is not None else "")
-        done = run.save(whole if kept is None else kept.with_comparison(whole), latest if number > 1 else None)
+        done = run.save(whole if previous is None else previous.with_comparison(whole), latest if number > 1 else None)
         if step is None:
             session.store_result(done)
         session.emit(ScenarioEnded(done, trial=done.is_trial))

@@ -114,14 +114,14 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
     length = settings.duration_s or settings.step_s
     tier = session.cluster.dataset.tier.name
     manifest = {"protocol": session.cluster.found.access_for(scenario.workload).protocol}
-    with SeriesSaver(session, RunSeries(kind, (scenario.name,), tier, length, wanted, ()), manifest) as keeper:
+    with SeriesSaver(session, RunSeries(kind, (scenario.name,), tier, length, wanted, ()), manifest) as saver:
         for value, step in _steps_by_value(session, scenario).items():
             if session.stopping():
                 break
             result = await run_scenario(session, scenario, step)
             if result is None:
                 break
-            keeper.add_step(value, (result,))
+            saver.add_step(value, (result,))
             if result.aborted:
                 break
     dataset = session.cluster.dataset
@@ -213,7 +213,7 @@ async def _sweep(session: Session) -> None:
     sizes = settings.entries
     length = settings.duration_s or DEFAULT_SWEEP_RUN_S
     tier = session.cluster.dataset.tier.name
-    with SeriesSaver(session, RunSeries(SeriesKind.ENTRIES, SWEEP_SCENARIOS, tier, length, sizes, ())) as keeper:
+    with SeriesSaver(session, RunSeries(SeriesKind.ENTRIES, SWEEP_SCENARIOS, tier, length, sizes, ())) as saver:
         try:
             held, left_out, too_many = 0, list[str](), ""
             # Entries of earlier runs in these namespaces would be counted here, but removed before the first writes.
@@ -224,7 +224,7 @@ async def _sweep(session: Session) -> None:
                 if session.stopping():
                     break
                 if held > MAX_KEY_COUNT_RATIO * size:
-                    keeper.skip_step(size)
+                    saver.skip_step(size)
                     left_out.append(f"{size:,}")
                     too_many = f"keys are skipped: the cluster holds {held:,} already"
                     continue
@@ -233,10 +233,10 @@ async def _sweep(session: Session) -> None:
                     session.notice(f"{which} {too_many}", Level.WARNING)
                     left_out.clear()
                 results = await _measure_sweep_step(session, _step_label(number, len(sizes)), size, length)
-                keeper.add_step(size, results)
+                saver.add_step(size, results)
                 if any(result.aborted for result in results):
                     break
-            if not keeper.series.points and not session.stopping():
+            if not saver.series.points and not session.stopping():
                 raise TooManyKeysError(held, len(session.cluster.dataset.keys))
         except ClusterError:
             raise  # the cluster accepts no writes, so it would not remove anything either

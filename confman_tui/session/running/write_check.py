@@ -29,9 +29,9 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     names nodes that are down or cut off. Rejected writes are remembered for `LateCheck`."""
     cluster, settings, phantoms = session.cluster, session.settings, set[str]()
     log, violations = history.log, Violations()
-    standing = _CatchUpStatus(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
+    status = _CatchUpStatus(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
     wanted = settings.verify.mode != "off" and log.count()
-    absent = await _wait_for_all_caught_up(session, standing, f"{log.count()} writes") if wanted else ()
+    absent = await _wait_for_all_caught_up(session, status, f"{log.count()} writes") if wanted else ()
     reader = ReplicaReader(cluster.client)
     nodes = [node for node in cluster.monitor.view.readable if node not in {one.node for one in absent}]
     # A client agent or a balancer has no copy of its own, so it is read only if no server can be.
@@ -50,7 +50,7 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
         clock=session.clock,
         without=absent,
         wait_s=settings.wait_s,
-        catch_up_status=standing,
+        catch_up_status=status,
         phantoms=phantoms,
         violations=violations,
     )
@@ -71,13 +71,13 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     return verification
 
 
-async def _wait_for_all_caught_up(session: Session, standing: _CatchUpStatus, detail: str) -> tuple[UnreadNode, ...]:
+async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, detail: str) -> tuple[UnreadNode, ...]:
     """Wait as long as a node is worth waiting for, at most ``--wait``; returns the nodes that can't be read."""
     monitor, stop, announced = session.cluster.monitor, session.stop_verifying, ""
 
     def over(view: ClusterView) -> bool:
         nonlocal announced
-        left = standing.update(view)
+        left = status.update(view)
         text = " and ".join(f"{monitor.names[one.node]} ({one.why})" for one in left)
         if left and text != announced and not stop.is_set():
             announced = text
@@ -89,7 +89,7 @@ async def _wait_for_all_caught_up(session: Session, standing: _CatchUpStatus, de
         await unless_stopped(monitor.wait_for(over, session.settings.wait_s), stop, 0.0)
     if announced:
         session.phase(Phase.VERIFYING, detail)
-    return standing.unreadable()
+    return status.unreadable()
 
 
 class _CatchUpStatus:

@@ -13,7 +13,7 @@ from confman_tui.session.saving.run_saver import RunSaver
 from confman_tui.settings.scenarios import DRILL_NAME
 
 
-class HoldsResults(Protocol):
+class SessionResults(Protocol):
     """What this module needs from `confman_tui.session.session.Session`."""
 
     results: tuple[ScenarioResult, ...]
@@ -25,7 +25,7 @@ class HoldsResults(Protocol):
     def store_result(self, result: ScenarioResult) -> None: ...
 
 
-def add_late_phantoms(session: HoldsResults, run: ScenarioRun, keys: Sequence[BrokenKey]) -> None:
+def add_late_phantoms(session: SessionResults, run: ScenarioRun, keys: Sequence[BrokenKey]) -> None:
     """Add late phantoms to the results and files of the run and of its series or drill. With ``--repeat``, ``run`` is
     the last run, and its folder gets the phantoms of all."""
     own = result_with_phantoms(run.own_result, keys) if run.own_result is not None else None

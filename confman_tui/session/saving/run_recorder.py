@@ -285,7 +285,7 @@ class ScenarioRun:
         registry: tuple[str, ...],
         *,
         reads_verdict: ReadsVerdict | None = None,
-        ended_as_meant: bool = False,
+        planned_stop: bool = False,
         interrupted: bool = False,
     ) -> ScenarioResult:
         """Build the run's result without saving it. ``registry`` is the tier's key file. ``planned_stop``: stopping was
@@ -293,7 +293,7 @@ class ScenarioRun:
         assert self.outcome is not None
         aborted = self._thresholds.aborted or self._quota_stop_reason
         outcome = self.outcome
-        if ended_as_meant and not aborted:
+        if planned_stop and not aborted:
             outcome = replace(outcome, stopped_early=False)
         began = outcome.started - self.plan.warmup_s
         written_bytes = self.plan.payload_bytes if outcome.writes_ok else 0

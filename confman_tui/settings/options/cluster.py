@@ -23,12 +23,12 @@ from confman_tui.systems.interface import GRPC, HTTP
 AUTO = "auto"
 """The value of ``--system`` and ``--protocol`` that requests detection."""
 
-_poll = values.seconds(0.02, 10.0, "20 ms to 10 s", bare="ms")
+_parse_poll_time = values.seconds(0.02, 10.0, "20 ms to 10 s", bare="ms")
 
 _option = partial(setting, "cluster")
 
 
-def _system(text: str) -> str:
+def _parse_system(text: str) -> str:
     """Parse ``--system`` without running any plug-in's code."""
     if text.strip().endswith(".py"):
         return registry.file_reference(values.file(text))
@@ -36,7 +36,7 @@ def _system(text: str) -> str:
     return values.choice(built_in if text in built_in else (*built_in, *registry.installed()))(text)
 
 
-def _system_option(text: str) -> tuple[str, str]:
+def _parse_system_option(text: str) -> tuple[str, str]:
     key, equals, value = values.text(text).partition("=")
     if not (key and equals):
         raise ValueError("must be KEY=VALUE, such as mount=kv, and the value can't contain a comma")
@@ -75,14 +75,14 @@ class ClusterOptions:
         "--system SYSTEM",
         NEEDS_CLUSTER | {DEMO, WORKER},
         f"the cluster's system: {', '.join(SYSTEMS)}, a plug-in's name or FILE.py, or auto to detect a built-in one",
-        _system,
+        _parse_system,
         AUTO,
     )
     system_options: tuple[tuple[str, str], ...] = _option(
         "--system-option KEY=VALUE",
         NEEDS_CLUSTER,
         "an option of Vault (mount, version) or of a plug-in; repeatable",
-        _system_option,
+        _parse_system_option,
         many=True,
     )
     protocol: str = _option(
@@ -175,19 +175,21 @@ class ClusterOptions:
         + "); seeding and cleanup wait up to a minute",
         values.seconds(0.1, 120.0, "0.1 s to 120 s"),
     )
-    poll_s: float = _option("--poll TIME", LOAD_OR_WATCH, "health polling interval, 20 ms to 10 s", _poll, "250ms")
+    poll_s: float = _option(
+        "--poll TIME", LOAD_OR_WATCH, "health polling interval, 20 ms to 10 s", _parse_poll_time, "250ms"
+    )
     poll_alert_s: float = _option(
         "--poll-alert TIME",
         LOAD_OR_WATCH,
         "health polling interval during incidents; never longer than --poll",
-        _poll,
+        _parse_poll_time,
         "50ms",
     )
     poll_timeout_s: float = _option(
         "--poll-timeout TIME",
         POLLING_COMMANDS,
         "health check timeout; a slower node counts as unresponsive",
-        _poll,
+        _parse_poll_time,
         "390ms",
     )
     probe_s: float | None = _option(

@@ -17,7 +17,7 @@ from confman_tui.settings.setting import (
     setting,
 )
 
-_run_length = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
+_parse_run_length = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 
 CAPACITY_SCENARIO, TRIAL_S = "write-10u", 10.0
 """Defaults of ``--scenario`` and ``--step`` in a capacity search."""
@@ -118,14 +118,14 @@ class RunOptions:
         "--duration TIME",
         BENCH_OR_SWEEP,
         "length of a run, such as 30s, 2m or 1h (default: the scenario's; 5s in a sweep)",
-        _run_length,
+        _parse_run_length,
     )
     """None: the scenario's duration or, in a series, ``step_s``."""
     step_s: float = _option(
         "--step TIME",
         BENCH_ONLY | {CAPACITY},
         "length of each step in a series of --users, --rate or --payload",
-        _run_length,
+        _parse_run_length,
         "15s",
     )
     warmup_s: float = _option(

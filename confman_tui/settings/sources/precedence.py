@@ -16,7 +16,7 @@ from confman_tui.settings.sources.settings_file import FileSettings
 
 Flags = Mapping[str, str | bool | Sequence[str]]
 """Values from the command line by setting's name: a text, True for a switch, or a list of texts."""
-_Layer = dict[str, Origin]
+_OriginByName = dict[str, Origin]
 
 _ENDPOINTS = ("nodes", "host", "demo")
 _CLUSTER_SPECIFIC = frozenset(
@@ -29,9 +29,9 @@ _CLUSTER_SPECIFIC = frozenset(
 """Settings that belong to the endpoints in the same source, and must not be applied to another cluster."""
 
 
-def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, path: Path | None) -> _Layer:
+def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, path: Path | None) -> _OriginByName:
     """Return each given setting's winning source. Raise UsageError for a bad context or ``--from-env``."""
-    typed = {name: Origin(Rank.FLAG, "flag", _text(value)) for name, value in flags.items()}
+    typed = {name: Origin(Rank.FLAG, "flag", _flag_text(value)) for name, value in flags.items()}
     variables = {
         setting.name: Origin(Rank.ENVIRONMENT, setting.env, environ[setting.env])
         for setting in SETTINGS
@@ -51,33 +51,33 @@ def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, pat
         return inherited | client_variables.read(environ, (system.text or "").strip().lower() if system else "", typed)
     if (name := (in_file | variables | typed).get("context")) is None:
         return in_file | variables | typed
-    context = _context(name, file, path)
+    context = _context_layer(name, file, path)
     if _names_cluster(context):
         return _without_cluster_settings(in_file) | context | _without_cluster_settings(variables) | typed
     # Without endpoints of its own, its name says nothing about the cluster of a saved run.
     return in_file | context | variables | typed | {"context": replace(name, text=None)}
 
 
-def _text(value: str | bool | Sequence[str]) -> str:
+def _flag_text(value: str | bool | Sequence[str]) -> str:
     if isinstance(value, bool):
         return str(value).lower()
     return value if isinstance(value, str) else ",".join(value)
 
 
-def _names_cluster(layer: _Layer) -> bool:
+def _names_cluster(layer: _OriginByName) -> bool:
     return any(
         (layer[name].text or "").lower() not in values.FALSE for name in (*_ENDPOINTS, "from-env") if name in layer
     )
 
 
-def _without_cluster_settings(layer: _Layer) -> _Layer:
+def _without_cluster_settings(layer: _OriginByName) -> _OriginByName:
     """Drop a source's cluster-specific settings if it names a cluster of its own."""
     if not _names_cluster(layer):
         return layer
     return {name: origin for name, origin in layer.items() if name not in _CLUSTER_SPECIFIC}
 
 
-def _context(chosen: Origin, file: FileSettings, path: Path | None) -> _Layer:
+def _context_layer(chosen: Origin, file: FileSettings, path: Path | None) -> _OriginByName:
     name = (chosen.text or "").strip()
     if name not in file.contexts:
         source = {Rank.FLAG: "--context", Rank.FILE: "context"}.get(chosen.rank, chosen.where)

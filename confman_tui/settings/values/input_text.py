@@ -55,8 +55,8 @@ def closest(word: str, known: Iterable[str]) -> str | None:
     word = _normalise_word(word)
     begins = [name for name in names if len(word) > 1 and name.startswith(word)]
     near = get_close_matches(word, names, 1, 0.85)
-    holds = [name for name in names if len(word) > 2 and f"-{word}" in name]
-    for found in (begins, near, holds, get_close_matches(word, names, 1, 0.7)):
+    contains = [name for name in names if len(word) > 2 and f"-{word}" in name]
+    for found in (begins, near, contains, get_close_matches(word, names, 1, 0.7)):
         if found:
             return names[min(found, key=len)]
     return None

@@ -13,8 +13,8 @@ from confman_tui.settings.values.strings import text
 from confman_tui.settings.values.times import seconds
 
 _INVISIBLE = r"\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff"
-_STRAY = re.compile(rf"[\x00-\x1f\x7f-\x9f{_INVISIBLE}]")
-_STRAY_ENDS = re.compile(rf"\A[\s{_INVISIBLE}]+|[\s{_INVISIBLE}]+\Z")
+_UNPRINTABLE = re.compile(rf"[\x00-\x1f\x7f-\x9f{_INVISIBLE}]")
+_OUTER_BLANKS = re.compile(rf"\A[\s{_INVISIBLE}]+|[\s{_INVISIBLE}]+\Z")
 
 
 def folder(value: str) -> Path:
@@ -22,13 +22,13 @@ def folder(value: str) -> Path:
     try:
         if value and os.path.lexists(exact := Path(value).expanduser()):
             return exact
-        name = _STRAY_ENDS.sub("", value)
+        name = _OUTER_BLANKS.sub("", value)
         if quoted := re.fullmatch(r"""(["'])(.*)\1""", name):
             name = quoted[2]
         if not name or "\0" in name:
             raise ValueError(f"{quote_input(value)} must be the path of a folder")
         path = Path(name).expanduser()
-        if stray := _STRAY.search(path.name if os.path.lexists(path.parent) else name):
+        if stray := _UNPRINTABLE.search(path.name if os.path.lexists(path.parent) else name):
             raise ValueError(
                 f"{quote_input(value)} must be the path of a folder without {describe_character(stray[0])}"
             )
@@ -111,8 +111,8 @@ def host_port(host: str, port: int) -> str:
 def election_timeout(value: str) -> tuple[int, int]:
     """Parse a range of milliseconds such as ``150-300``; a single time means up to twice that time."""
     low, dash, high = tidy(value).partition("-")
-    least, most = 0.05, 60.0
-    time = seconds(least, most, "", bare="ms")
+    min_s, max_s = 0.05, 60.0
+    time = seconds(min_s, max_s, "", bare="ms")
     try:
         found = round(time(low) * 1000), round(time(high) * 1000) if dash else 2 * round(time(low) * 1000)
     except ValueError:

@@ -123,15 +123,15 @@ def split_list(text: str, parse: Callable[[str], object], example: str) -> tuple
     parts = tuple(part.strip() for part in re.split(r"(?a),|(?<=\d) (?=\d)", typed))
     thousands = re.fullmatch(r"(?ai)[1-9]\d{0,2}([, ])\d{3}(?:\1\d{3})* ?[a-z]*", typed)
     decimals = re.fullmatch(r"(?ai)\d+,\d+ ?[a-z]+", typed)
-    ones = [re.sub(r"(?a)[, ](?=\d)", "", typed)] if thousands else []
-    ones += [typed.replace(",", ".")] if decimals else []
-    ones = [one for one in ones if _can_parse(parse, one)]
-    if len(ones) == 1 and any(part.startswith("0") for part in parts):
-        return (ones[0],)  # 0,5MB and 1,024: there is no 0 MB, and nobody writes 24 as 024
-    if ones:
+    readings = [re.sub(r"(?a)[, ](?=\d)", "", typed)] if thousands else []
+    readings += [typed.replace(",", ".")] if decimals else []
+    readings = [one for one in readings if _can_parse(parse, one)]
+    if len(readings) == 1 and any(part.startswith("0") for part in parts):
+        return (readings[0],)  # 0,5MB and 1,024: there is no 0 MB, and nobody writes 24 as 024
+    if readings:
         raise ValueError(
-            f"{quote_input(text)} can mean {', '.join(ones)}, or {' and '.join(parts)}; "
-            f"write {' or '.join(ones)}, or '{', '.join(parts)}' for a list"
+            f"{quote_input(text)} can mean {', '.join(readings)}, or {' and '.join(parts)}; "
+            f"write {' or '.join(readings)}, or '{', '.join(parts)}' for a list"
         )
     if len(parts) != typed.count(",") + 1 or any(re.match(r"(?a)0\d", part) for part in parts[1:]):
         raise ValueError(f"{quote_input(text)} must have commas between its values alone, such as {example}")

@@ -18,7 +18,7 @@ from confman_tui.systems.streams.interface import (
     written_number,
 )
 
-_MODES = {"": "&stale", "stale": "&stale", "default": "", "consistent": "&consistent"}
+_QUERY_BY_CONSISTENCY = {"": "&stale", "stale": "&stale", "default": "", "consistent": "&consistent"}
 """Only a stale query is served by the member that receives it; others go to the leader."""
 
 
@@ -39,7 +39,7 @@ class ConsulStreams:
         return whole(response.json()["Results"][0]["KV"]["ModifyIndex"])
 
     def watch(self, key: str, after: int, consistency: str) -> Request:
-        return Request("GET", f"/v1/kv/{quote(key)}?index={after}&wait=50s{_MODES[consistency]}")
+        return Request("GET", f"/v1/kv/{quote(key)}?index={after}&wait=50s{_QUERY_BY_CONSISTENCY[consistency]}")
 
     def changes(self, response: Response) -> Changes:
         """Parse a blocking query's response. A server that is catching up may not have the key yet."""

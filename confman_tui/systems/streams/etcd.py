@@ -16,9 +16,9 @@ from confman_tui.systems.streams.interface import (
     written_number,
 )
 
-_HEADERS = {"Content-Type": "application/json", "Grpc-Metadata-Hasleader": "true"}
+_REQUIRE_LEADER_HEADERS = {"Content-Type": "application/json", "Grpc-Metadata-Hasleader": "true"}
 """A member without a leader then ends its watches, as it does for Kubernetes, instead of staying silent."""
-_NOT_FOUND = b"requested lease not found"
+_LEASE_NOT_FOUND = b"requested lease not found"
 
 
 class EtcdStreams:
@@ -31,11 +31,11 @@ class EtcdStreams:
     ttl_range_s = (2, 3600)
 
     def put(self, key: str, number: int) -> Call[int]:
-        response = yield _post("kv/put", key=_encoded(key), value=_encoded(str(number)))
+        response = yield _post("kv/put", key=_base64(key), value=_base64(str(number)))
         return whole(response.json()["header"]["revision"])
 
     def watch(self, key: str, after: int, consistency: str) -> Request:
-        return _post("watch", create_request={"key": _encoded(key), "start_revision": str(after + 1)})
+        return _post("watch", create_request={"key": _base64(key), "start_revision": str(after + 1)})
 
     def changes(self, response: Response) -> Changes:
         message = response.json()
@@ -63,8 +63,8 @@ class EtcdStreams:
 
     def check(self, lease: GrantedLease, key: str) -> Call[LeaseState]:
         """Check a lease by attaching a key, which goes through Raft, whereas TimeToLive reaches one member."""
-        response = yield _post("kv/put", key=_encoded(key), lease=str(int(lease.id, 16)))
-        if _NOT_FOUND in response.body:
+        response = yield _post("kv/put", key=_base64(key), lease=str(int(lease.id, 16)))
+        if _LEASE_NOT_FOUND in response.body:
             return LeaseState.GONE
         whole(response.json()["header"]["revision"])
         return LeaseState.ALIVE
@@ -75,13 +75,13 @@ class EtcdStreams:
 
     def revoke(self, lease_id: str) -> Call[None]:
         response = yield _post("lease/revoke", ID=str(int(lease_id, 16)))
-        if _NOT_FOUND not in response.body:
+        if _LEASE_NOT_FOUND not in response.body:
             response.json()
 
 
-def _encoded(text: str) -> str:
+def _base64(text: str) -> str:
     return b64encode(text.encode()).decode()
 
 
 def _post(path: str, **body: object) -> Request:
-    return Request("POST", f"/v3/{path}", json.dumps(body).encode(), _HEADERS)
+    return Request("POST", f"/v3/{path}", json.dumps(body).encode(), _REQUIRE_LEADER_HEADERS)

@@ -14,7 +14,7 @@ from confman_tui.tui.keys.table import Action
 class ActionProvider(Provider):
     """Offers the app's actions, with their keys, to Textual's command palette."""
 
-    def _key(self, action: str) -> str:
+    def _key_text(self, action: str) -> str:
         return f"key {cast(BaseApp, self.app).shown_key(action)}"
 
     @property
@@ -23,11 +23,13 @@ class ActionProvider(Provider):
 
     async def discover(self) -> Hits:
         for action in self._actions:
-            yield DiscoveryHit(action.help, partial(self.app.run_action, action.command), help=self._key(action.id))
+            yield DiscoveryHit(
+                action.help, partial(self.app.run_action, action.command), help=self._key_text(action.id)
+            )
 
     async def search(self, query: str) -> Hits:
         matcher = self.matcher(query)
         for action in self._actions:
             if (score := matcher.match(action.help)) > 0:
                 do = partial(self.app.run_action, action.command)
-                yield Hit(score, matcher.highlight(action.help), do, help=self._key(action.id))
+                yield Hit(score, matcher.highlight(action.help), do, help=self._key_text(action.id))

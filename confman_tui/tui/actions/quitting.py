@@ -43,10 +43,10 @@ class QuitActions(BaseApp):
 
     def exit_message(self) -> str:
         """Return a line to print after the summary: what `watch` saw, and shutdown problems. May be empty."""
-        watched, said = self.state.watched, []
+        watched, parts = self.state.watched, []
         if watched is not None:
-            said = [watch_headline(watched, self.options.clock()), f"files in {self.options.output_dir}"]
-        return clean("; ".join([*said, *self.shutdown_problems]), 2000)
+            parts = [watch_headline(watched, self.options.clock()), f"files in {self.options.output_dir}"]
+        return clean("; ".join([*parts, *self.shutdown_problems]), 2000)
 
     async def action_quit(self) -> None:
         """Quit, after a confirmation if something is running. The second time, quit immediately."""

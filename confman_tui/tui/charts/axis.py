@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 SPANS: tuple[float, ...] = (15.0, 30.0, 60.0, 120.0, 300.0, 600.0)
 
-_STEPS = {15.0: 0.5, 30.0: 1.0, 60.0: 2.0, 120.0: 4.0, 300.0: 10.0, 600.0: 20.0}
+_ADVANCE_S = {15.0: 0.5, 30.0: 1.0, 60.0: 2.0, 120.0: 4.0, 300.0: 10.0, 600.0: 20.0}
 """Seconds by which a live axis advances, by window length; large, since each shift rewrites the graph."""
 
 
@@ -67,7 +67,7 @@ class CurrentRun:
         """Return the axis for the whole run so far, or for its last ten minutes."""
         elapsed, planned = now - self.start, self.planned_s
         if elapsed > SPANS[-1]:
-            step = _STEPS[SPANS[-1]]
+            step = _ADVANCE_S[SPANS[-1]]
             end = self.start + (elapsed // step + 1) * step
             return TimeAxis(end - SPANS[-1], end, now, origin=self.start)
         length = SPANS[0] * GROWTH ** math.ceil(math.log(max(elapsed / SPANS[0], 1.0), GROWTH))
@@ -137,7 +137,7 @@ class TimeWindow:
             axis = run.axis(now)
             self._followed_s = axis.span / (1 + 2 * MARGIN)
             return replace(axis, live=False) if self.held else axis
-        step = _STEPS[self._span]
+        step = _ADVANCE_S[self._span]
         right = math.floor(now / step) * step + step
         if self._end is None:
             return TimeAxis(right - self._span, right, now, live=self._frozen_at is None)
@@ -159,11 +159,11 @@ class TimeWindow:
         if not wanted:
             return False
         if self._fitted is not None:
-            self._unfit(wanted[0])
+            self._leave_fitted_run(wanted[0])
         self._span, self.zoomed = wanted[0], self.current_run is not None
         return True
 
-    def _unfit(self, span: float) -> None:
+    def _leave_fitted_run(self, span: float) -> None:
         assert self._fitted is not None
         self._span, self._end, self._fitted = span, self._fitted[2], None
 
@@ -174,11 +174,11 @@ class TimeWindow:
                 self.go_live()  # the time after the run was idle
                 return
             _, start, stop = self._fitted
-            self._unfit(next((span for span in SPANS if span >= stop - start), SPANS[-1]))
+            self._leave_fitted_run(next((span for span in SPANS if span >= stop - start), SPANS[-1]))
         elif self._followed_run is not None and fraction < 0:
             self._span = next((span for span in SPANS if span * (1 + MARGIN) >= self._followed_s), SPANS[-1])
         limit = now if self._frozen_at is None else min(now, self._frozen_at)
-        step = _STEPS[self._span]
+        step = _ADVANCE_S[self._span]
         end = (limit if self._followed_run is not None else self.axis(now).end) + fraction * self._span
         end = math.floor(end / step + 0.5) * step
         if earliest is not None:
@@ -191,7 +191,7 @@ class TimeWindow:
         if axis.start <= at <= axis.end:
             return False
         if self._fitted is not None:
-            self._unfit(SPANS[-1])
+            self._leave_fitted_run(SPANS[-1])
         self._end = min(at + self._span / 2, now)
         return True
 

@@ -25,14 +25,14 @@ from confman_tui.tui.history.moments import WARMUP
 
 MAX_POINTS = 120
 """The maximum per series: more points would cost time without showing more."""
-_BUCKETS = (1.0, 2.0, 3.0, 5.0, 10.0, 30.0)
+_BUCKET_LENGTHS_S = (1.0, 2.0, 3.0, 5.0, 10.0, 30.0)
 
 
 def bucket_seconds(span: float) -> float:
-    for seconds in _BUCKETS:
+    for seconds in _BUCKET_LENGTHS_S:
         if span / seconds <= MAX_POINTS:
             return seconds
-    return _BUCKETS[-1]
+    return _BUCKET_LENGTHS_S[-1]
 
 
 def time_ticks(axis: TimeAxis, columns: int) -> list[tuple[float, str]]:
@@ -40,11 +40,11 @@ def time_ticks(axis: TimeAxis, columns: int) -> list[tuple[float, str]]:
     if axis.origin is not None:
         step, offset = time_step(axis.span, columns), axis.origin - axis.start
         steps = range(max(0, math.ceil(-offset / step)), math.floor((axis.span - offset) / step) + 1)
-        return [(offset + step * i, _elapsed(step * i)) for i in steps]
+        return [(offset + step * i, _elapsed_text(step * i)) for i in steps]
     if axis.live:
         step = time_step(axis.span, columns)
         count = math.floor(axis.span / step)
-        ticks = [(axis.span - step * i, _ago(step * i, step % 60 == 0)) for i in range(count, -1, -1)]
+        ticks = [(axis.span - step * i, _ago_text(step * i, step % 60 == 0)) for i in range(count, -1, -1)]
         return [tick for tick in ticks if tick[0] > 0]
     step = time_step(axis.span, columns, room=12)
     first = math.ceil(axis.start / step) * step
@@ -52,12 +52,12 @@ def time_ticks(axis: TimeAxis, columns: int) -> list[tuple[float, str]]:
     return [(at - axis.start, format_clock(at)) for at in moments]
 
 
-def _elapsed(seconds: int) -> str:
+def _elapsed_text(seconds: int) -> str:
     minutes, rest = divmod(seconds, 60)
     return (f"{minutes}m" if minutes else "") + (f"{rest}s" if rest or not minutes else "")
 
 
-def _ago(seconds: float, minutes: bool) -> str:
+def _ago_text(seconds: float, minutes: bool) -> str:
     if seconds == 0:
         return "now"
     return f"-{seconds / 60:.0f}m" if minutes else f"-{seconds:.0f}s"
@@ -81,8 +81,8 @@ class TimePlot:
         self._view = None
 
     def _view_changed(self, axis: TimeAxis) -> bool:
-        anew, self._view = axis.view_key != self._view, axis.view_key
-        return anew
+        changed, self._view = axis.view_key != self._view, axis.view_key
+        return changed
 
     def _log_ms_spec(
         self, lines: Sequence[Line], axis: TimeAxis, history: History, width: int, height: int
@@ -116,10 +116,10 @@ class TimePlot:
         if spec.bands:
             self.legend += (("▒", "downtime", "band"),)
         resolve_label_overlaps(spec.marks, columns, axis.span)
-        self._name_scenarios(spec, axis, history, columns)
+        self._label_scenarios(spec, axis, history, columns)
         return spec
 
-    def _name_scenarios(self, spec: GraphSpec, axis: TimeAxis, history: History, columns: int) -> None:
+    def _label_scenarios(self, spec: GraphSpec, axis: TimeAxis, history: History, columns: int) -> None:
         spans = history.scenarios(axis.start, axis.end)
         starts = [(label_start(mark, axis.span, columns), len(mark.label)) for mark in spec.marks if mark.label]
         taken = sorted([mark.x for mark in spec.marks] + [span.start - axis.start for span in spans])

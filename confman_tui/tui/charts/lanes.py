@@ -130,8 +130,8 @@ def _node_lane(grid: Grid, history: History, node: str) -> tuple[list[str], list
             cells[cell], roles[cell] = STALE_GLYPH, "alarm"
     for fault in history.account.faults_between(grid.start, grid.end):
         if node in fault.nodes and 0 <= (cell := grid.cell(fault.at)) < grid.cells:
-            mended = fault.kind in _UNDO_KINDS
-            cells[cell], roles[cell] = (FAULT_UNDONE_GLYPH, "good bold") if mended else (FAULT_GLYPH, "warn bold")
+            undone = fault.kind in _UNDO_KINDS
+            cells[cell], roles[cell] = (FAULT_UNDONE_GLYPH, "good bold") if undone else (FAULT_GLYPH, "warn bold")
     return cells, roles
 
 
@@ -162,14 +162,14 @@ def _mark_unprobed(cells: list[str], roles: list[str], grid: Grid, first: float 
     cluster is probed once a second, so one acknowledgement covers the cells up to the next."""
     if first is None:
         return
-    spoken = math.ceil(PROBE_IDLE_S * 1.5 / grid.cell_s)
+    probe_cells = math.ceil(PROBE_IDLE_S * 1.5 / grid.cell_s)
     begin, end = max(grid.cell(first), 0), min(grid.cell(now), grid.cells)
     last: int | None = None
     silent: list[int] = []
     for cell in range(begin, end):
         if cells[cell] != " ":
             last = cell
-        elif last is not None and cell - last < spoken:
+        elif last is not None and cell - last < probe_cells:
             cells[cell] = _BLOCKS[1]
         else:
             cells[cell], roles[cell] = UNPROBED_GLYPH, "dim"

@@ -31,14 +31,14 @@ def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int
         first, after = band_cells(band.start, band.end, axis.span, columns)
         if after - first >= len(band.label) + 2 or after <= first:
             continue
-        words, band.label = f"▮{band.label}", ""
+        text, band.label = f"▮{band.label}", ""
         inside = [mark for mark in spec.marks if band.start - 1e-6 <= mark.x <= band.end + axis.span / columns]
         if inside:
-            inside[-1].label = f"{inside[-1].label} {words}".strip()
-            inside[-1].shorter = (*(inside[-1].shorter[:-1] or (words,)), words)
+            inside[-1].label = f"{inside[-1].label} {text}".strip()
+            inside[-1].shorter = (*(inside[-1].shorter[:-1] or (text,)), text)
         else:
             x = round((after - 0.5) * axis.span / columns, 3)
-            spec.marks.append(MarkSpec(x, words, "alarm", line=False, shorter=(words, words)))
+            spec.marks.append(MarkSpec(x, text, "alarm", line=False, shorter=(text, text)))
     spec.marks.sort(key=lambda mark: mark.x)
 
 

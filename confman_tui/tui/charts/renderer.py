@@ -25,12 +25,12 @@ def serve(source: int, sink: int) -> None:
         os.nice(NICE)
     read_graph = msgspec.json.Decoder(GraphSpec).decode
     for request in incoming(source, DrawGraph):
-        answer: GraphDrawn | GraphNotDrawn
+        response: GraphDrawn | GraphNotDrawn
         try:
-            answer = GraphDrawn(request.id, draw(read_graph(request.graph)))
+            response = GraphDrawn(request.id, draw(read_graph(request.graph)))
         except Exception as error:
-            answer = GraphNotDrawn(request.id, f"{type(error).__name__}: {error}")
-        send(sink, answer)
+            response = GraphNotDrawn(request.id, f"{type(error).__name__}: {error}")
+        send(sink, response)
 
 
 def main() -> None:

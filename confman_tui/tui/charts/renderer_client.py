@@ -13,7 +13,7 @@ from confman_tui.core.child_process.pipes import MessagePipe
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.tui.charts.spec import DrawGraph, GraphDrawn, GraphNotDrawn, GraphSpec, Rows
 
-MODULE = "confman_tui.tui.charts.renderer"
+RENDERER_MODULE = "confman_tui.tui.charts.renderer"
 
 OnDrawn = Callable[[Rows], None]
 
@@ -90,7 +90,7 @@ class ChartRenderer:
         if any(sent.key == key for sent in self._sent.values()):
             return
         if self._child is None:
-            self._spawn_later()
+            self._spawn_when_due()
         if self._child is not None:
             del self._waiting[key]
             self._last_id += 1
@@ -147,7 +147,7 @@ class ChartRenderer:
         self._sent.clear()
         self._drop_child()
 
-    def _spawn_later(self) -> None:
+    def _spawn_when_due(self) -> None:
         # A renderer that keeps dying is only retried now and then.
         restart_gap_s = self._restart_gap_s * 2 ** min(self._deaths, 4)
         left = self._last_start + restart_gap_s - time.monotonic()
@@ -168,16 +168,18 @@ class ChartRenderer:
         loop = self._loop = asyncio.get_running_loop()
         self._last_start = time.monotonic()
         try:
-            process = start(MODULE, command=self._command)
+            process = start(RENDERER_MODULE, command=self._command)
         except OSError as error:
             self._deaths += 1
             self._notice(f"the graph renderer can't be started: {error.strerror or error}")
             return
         assert process.stdin is not None
         assert process.stdout is not None
-        answers = GraphDrawn | GraphNotDrawn
+        responses = GraphDrawn | GraphNotDrawn
         source, sink = process.stdout.fileno(), process.stdin.fileno()
-        self._child = _Child(process, MessagePipe(loop, source, sink, answers, self._on_response, self._on_child_lost))
+        self._child = _Child(
+            process, MessagePipe(loop, source, sink, responses, self._on_response, self._on_child_lost)
+        )
         self.start_count += 1
 
     def _on_response(self, message: GraphDrawn | GraphNotDrawn) -> None:
@@ -194,8 +196,8 @@ class ChartRenderer:
             request.on_drawn(message.rows)
         self._send_waiting()
         if self.idle and (batch := self._take_batch()) is not None:
-            for held, rows in batch.drawn:
-                held.on_drawn(rows)
+            for pending, rows in batch.drawn:
+                pending.on_drawn(rows)
             batch.then()
 
     def _reset_watchdog(self) -> None:

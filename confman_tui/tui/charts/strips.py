@@ -14,7 +14,7 @@ Row = Sequence[str | int]
 
 _MAX_JOINED_GAP = 6
 """Unchanged cells that are written anyway, because moving over them costs as many bytes."""
-_BLOCK = 8
+_COMPARE_CELLS = 8
 """Number of cells that are compared at once: most rows change in only a few cells."""
 
 
@@ -49,11 +49,11 @@ def changed_spans(old: Row, new: Row) -> Iterator[tuple[int, int]]:
         return
     begin: int | None = None
     last = 0
-    for block in range(0, len(after), _BLOCK):
-        part = slice(block, block + _BLOCK)
+    for block in range(0, len(after), _COMPARE_CELLS):
+        part = slice(block, block + _COMPARE_CELLS)
         if before[part] == after[part] and styles_before[part] == styles[part]:
             continue
-        for index in range(block, min(block + _BLOCK, len(after))):
+        for index in range(block, min(block + _COMPARE_CELLS, len(after))):
             # a blank looks the same in every style
             if before[index] == after[index] and (after[index] == " " or styles_before[index] == styles[index]):
                 continue

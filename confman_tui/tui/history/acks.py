@@ -6,7 +6,7 @@ import math
 from array import array
 
 SLOT_S = 0.05
-_SLOTS = round(1 / SLOT_S)
+_SLOTS_PER_S = round(1 / SLOT_S)
 
 
 class AckStore:
@@ -23,10 +23,10 @@ class AckStore:
 
     def add(self, start: float, count: int) -> None:
         slot = round(start / SLOT_S)
-        second, index = divmod(slot, _SLOTS)
+        second, index = divmod(slot, _SLOTS_PER_S)
         slots = self._slots.get(second)
         if slots is None:
-            slots = self._slots[second] = array("I", bytes(4 * _SLOTS))
+            slots = self._slots[second] = array("I", bytes(4 * _SLOTS_PER_S))
             if len(self._slots) > self.MAX_SLOTTED_SECONDS:
                 self._merge_oldest()
         slots[index] += count

@@ -7,9 +7,9 @@ from copy import copy
 
 from confman_tui.cluster.health.model import ClusterHealth
 
-RECENT = 900
+MAX_RECENT = 900
 """Number of recent assessments that are retained without thinning: about 15 minutes."""
-OLDER, OLDER_EVERY_S = 2880, 30.0
+MAX_OLDER, OLDER_EVERY_S = 2880, 30.0
 """Before the recent assessments, one is retained every 30 s, for a day."""
 
 
@@ -18,11 +18,11 @@ class HealthStore:
 
     def __init__(self) -> None:
         self._recent: deque[ClusterHealth] = deque()
-        self._older: deque[ClusterHealth] = deque(maxlen=OLDER)
+        self._older: deque[ClusterHealth] = deque(maxlen=MAX_OLDER)
 
     def add(self, health: ClusterHealth) -> None:
         self._recent.append(health)
-        if len(self._recent) > RECENT:
+        if len(self._recent) > MAX_RECENT:
             oldest = self._recent.popleft()
             if not self._older or oldest.at - self._older[-1].at >= OLDER_EVERY_S:
                 self._older.append(oldest)

@@ -19,7 +19,7 @@ from confman_tui.tui.history.moments import WARMUP, Moment, ScenarioSpan
 from confman_tui.tui.history.reads import ReadStore
 from confman_tui.tui.history.samples import SampleStore, merge_buckets
 
-HEALTH_S = 600
+POLL_HISTORY_S = 600
 
 
 @dataclass(slots=True)
@@ -48,7 +48,7 @@ class History:
         self.streaming = (False, False)
         """Whether the latest run has watchers, and whether it has leases."""
         self.assessments = HealthStore()
-        self._health: dict[str, _PollLatencies] = {}
+        self._polls: dict[str, _PollLatencies] = {}
         self._scenarios: deque[ScenarioSpan] = deque(maxlen=MAX_RECORDS)
 
     def apply(self, event: events.Event) -> None:
@@ -85,9 +85,8 @@ class History:
         clone = copy(self)
         for name in ("account", "_samples", "_acks", "reads", "metrics", "assessments", "_scenarios"):
             setattr(clone, name, getattr(self, name).copy())
-        clone._health = {
-            node: replace(health, worst_by_second=health.worst_by_second.copy())
-            for node, health in self._health.items()
+        clone._polls = {
+            node: replace(health, worst_by_second=health.worst_by_second.copy()) for node, health in self._polls.items()
         }
         return clone
 
@@ -106,7 +105,7 @@ class History:
                 self._note_latency(node.node, view.at, None if node.state in NO_RESPONSE_STATES else node.latency_s)
 
     def _note_latency(self, node: str, at: float, latency: float | None) -> None:
-        health = self._health.setdefault(node, _PollLatencies(deque(maxlen=HEALTH_S), second=int(at)))
+        health = self._polls.setdefault(node, _PollLatencies(deque(maxlen=POLL_HISTORY_S), second=int(at)))
         if int(at) > health.second:
             health.worst_by_second.append((health.second, None if health.unanswered else health.worst))
             health.second, health.worst, health.unanswered = int(at), None, False
@@ -133,12 +132,12 @@ class History:
 
     def last_minute_polls(self, node: str) -> tuple[float | None, ...]:
         """Return the slowest poll, in seconds, of each of the last 60 seconds; None where a poll got no response."""
-        health = self._health.get(node)
+        health = self._polls.get(node)
         return tuple(worst for _, worst in list(health.worst_by_second)[-60:]) if health is not None else ()
 
     def slowest_polls(self, node: str, start: float, end: float) -> list[tuple[float, float]]:
         """Return (second, slowest poll in seconds) for each second of this period in which the node responded."""
-        health = self._health.get(node)
+        health = self._polls.get(node)
         if health is None:
             return []
         return [(float(at), worst) for at, worst in health.worst_by_second if worst is not None and start <= at < end]

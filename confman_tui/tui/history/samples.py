@@ -42,20 +42,20 @@ class SampleStore:
             self._merge_into_tier(0, chunk)
 
     def _merge_into_tier(self, tier: int, chunk: list[SecondsBucket]) -> None:
-        seconds, most = self.TIERS[tier]
-        kept = self._older[tier]
-        joint = [kept.pop(), *chunk] if kept else chunk
-        kept.extend(merge_buckets(joint, seconds))
-        if len(kept) > most + 60:
-            oldest, self._older[tier] = kept[:60], kept[60:]
+        seconds, limit = self.TIERS[tier]
+        retained = self._older[tier]
+        joint = [retained.pop(), *chunk] if retained else chunk
+        retained.extend(merge_buckets(joint, seconds))
+        if len(retained) > limit + 60:
+            oldest, self._older[tier] = retained[:60], retained[60:]
             if tier + 1 < len(self.TIERS):
                 self._merge_into_tier(tier + 1, oldest)
 
     def copy(self) -> SampleStore:
-        kept = SampleStore()
-        kept._fine = self._fine.copy()
-        kept._older = [list(tier) for tier in self._older]
-        return kept
+        retained = SampleStore()
+        retained._fine = self._fine.copy()
+        retained._older = [list(tier) for tier in self._older]
+        return retained
 
     def __iter__(self) -> Iterator[SecondsBucket]:
         for tier in reversed(self._older):

@@ -144,10 +144,10 @@ def _why_no_drill(state: UiState) -> str | None:
     voters = len(state.view.membership.voters) if state.view is not None else MIN_DRILL_VOTERS
     if voters < MIN_DRILL_VOTERS:
         return f"A drill needs at least three voters, not {voters}: losing the leader would lose quorum."
-    hurt = state.nodes_with_fault(DISRUPTIVE_FAULTS)
+    faulty = state.nodes_with_fault(DISRUPTIVE_FAULTS)
     for node in state.view.present if state.view is not None else ():
-        if node.state in NO_RESPONSE_STATES or (node.node in hurt and node.state not in HEALTHY_STATES):
-            ours = node.node in hurt or (config is not None and config.demo and node.state is NodeState.REFUSED)
+        if node.state in NO_RESPONSE_STATES or (node.node in faulty and node.state not in HEALTHY_STATES):
+            ours = node.node in faulty or (config is not None and config.demo and node.state is NodeState.REFUSED)
             way = f"; {shown_key('revive', state.keymap)} brings it back" if ours else ""
             return f"A drill needs every node: {name_of(node.node, state.names)} is {STATE_TEXT[node.state]}{way}."
     return None

@@ -46,7 +46,7 @@ def hints(
     context: KeyContext, keymap: Mapping[str, str], table: KeyTable = LIVE, why_not: WhyNot = why_unavailable
 ) -> tuple[KeyHint, ...]:
     grouped = {action: ids for ids, _ in table.groups for action in ids}
-    words = dict(table.groups)
+    caption = dict(table.groups)
     done: set[tuple[str, ...]] = set()
     offered = []
     for action in table.actions:
@@ -73,16 +73,16 @@ def hints(
             click = (
                 CHOOSE_RUN if ids[0].startswith(RUN_PREFIX) else ids[0] if why_not(ids[0], context) is None else ids[1]
             )
-            offered.append(KeyHint(_joined(keys), words[ids], action.rank, click, action.help))
+            offered.append(KeyHint(_join_keys(keys), caption[ids], action.rank, click, action.help))
     return tuple(offered)
 
 
 def start_keys(keymap: Mapping[str, str], unsupported: Sequence[str] = ()) -> str:
     runs = [action.id for action in ACTIONS if action.id.startswith(RUN_PREFIX)]
-    return _joined([shown_key(one, keymap) for one in runs if one.removeprefix(RUN_PREFIX) not in unsupported])
+    return _join_keys([shown_key(one, keymap) for one in runs if one.removeprefix(RUN_PREFIX) not in unsupported])
 
 
-def _joined(keys: Sequence[str]) -> str:
+def _join_keys(keys: Sequence[str]) -> str:
     """Return ``1–6`` for consecutive digits, otherwise all keys."""
     if len(keys) > 2 and all(key.isdigit() and len(key) == 1 for key in keys):
         digits = [int(key) for key in keys]

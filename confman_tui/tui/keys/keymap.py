@@ -11,7 +11,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.tui.keys.table import ACTIONS, BY_ID
 from confman_tui.tui.text import clean
 
-SHARED = frozenset({"retry", "revive"})
+KEY_SHARING_ACTIONS = frozenset({"retry", "revive"})
 """Actions that share a key by design: which one is meant depends on whether there is a cluster."""
 
 _KEY_NAMES = {key.value for key in Keys} | set(KEY_NAME_REPLACEMENTS.values()) | set(KEY_TO_UNICODE_NAME)
@@ -25,7 +25,7 @@ def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
             known = ", ".join(sorted(BY_ID))
             raise UsageError(f"keys: the action {clean(action, 40)!r} is not known; known are {known}")
         for key in _split(keys):
-            if not _exists(key):
+            if not _is_valid_key(key):
                 raise UsageError(
                     f"keys: {action} = {clean(keys, 40)!r}: there is no key {clean(key, 40)!r}; "
                     "allowed are single characters, f1 to f24, and names such as space, enter, left or plus"
@@ -34,9 +34,9 @@ def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
     for own, keys in keymap.items():
         for key in _split(keys):
             other = taken.setdefault(_canonical_name(key), own)
-            if other != own and {other, own} != SHARED:
+            if other != own and {other, own} != KEY_SHARING_ACTIONS:
                 raise UsageError(f"keys: {other} and {own} share the key {clean(key, 40)!r}; each needs its own")
-    free = [one.id for one in ACTIONS if one.key not in taken or {taken[one.key], one.id} == SHARED]
+    free = [one.id for one in ACTIONS if one.key not in taken or {taken[one.key], one.id} == KEY_SHARING_ACTIONS]
     return {**{one.id: "" for one in ACTIONS if one.id not in free}, **keymap}
 
 
@@ -51,7 +51,7 @@ def _canonical_name(key: str) -> str:
     return key
 
 
-def _exists(key: str) -> bool:
+def _is_valid_key(key: str) -> bool:
     bare = key.split("+")[-1] if len(key) > 1 else key
     if len(bare) == 1:
         return bare.isprintable() and bare != " "

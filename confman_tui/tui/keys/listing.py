@@ -6,13 +6,13 @@ from confman_tui.tui.keys.table import ACTIONS, display
 
 
 def listing() -> str:
-    rows = [(f'"{a.id}"' if "." in a.id else a.id, _key(a.key), a.help) for a in ACTIONS]
+    rows = [(f'"{a.id}"' if "." in a.id else a.id, _key_text(a.key), a.help) for a in ACTIONS]
     ids, keys = (max(len(row[column]) for row in rows) for column in (0, 1))
     lines = [
         "actions that can be rebound in the [keys] table of the settings file:",
         "",
         f"  {'action':<{ids}}  {'default key':<{keys}}  does",
-        *(f"  {name:<{ids}}  {key:<{keys}}  {words}" for name, key, words in rows),
+        *(f"  {name:<{ids}}  {key:<{keys}}  {text}" for name, key, text in rows),
         "",
         "for example, to kill the leader with K or F9 (--print-config says where the file is looked for):",
         "",
@@ -22,6 +22,6 @@ def listing() -> str:
     return "\n".join(lines)
 
 
-def _key(key: str) -> str:
+def _key_text(key: str) -> str:
     shown = display(key)
     return key if shown.lower() == key else f"{key} ({shown})"

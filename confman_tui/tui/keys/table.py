@@ -51,14 +51,14 @@ def describe_mix(scenario: Scenario) -> str:
     return what
 
 
-def _scenario(scenario: Scenario) -> Action:
+def _run_action(scenario: Scenario) -> Action:
     about = f"Run {scenario.name}: {describe_load(scenario)}"
-    words = f"run {scenario.name}"
-    return Action(f"{RUN_PREFIX}{scenario.name}", scenario.key, words, about, "Load", 1, f"run({scenario.name!r})")
+    label = f"run {scenario.name}"
+    return Action(f"{RUN_PREFIX}{scenario.name}", scenario.key, label, about, "Load", 1, f"run({scenario.name!r})")
 
 
 ACTIONS: tuple[Action, ...] = (
-    *(_scenario(scenario) for scenario in CATALOGUE),
+    *(_run_action(scenario) for scenario in CATALOGUE),
     Action(
         "workload", WORKLOAD_KEY, "workload", "Run the --workload file or, without one, choose a preset", "Load", 13
     ),
@@ -158,7 +158,7 @@ LIVE = KeyTable(ACTIONS, GROUPS)
 def with_locustfiles(files: Iterable[Scenario], keymap: Mapping[str, str]) -> KeyTable:
     """Return the dashboard's keys, and one for each locustfile that the settings file has not given away."""
     taken = {key.strip() for keys in keymap.values() for key in keys.split(",")}
-    own = [replace(_scenario(one), key="" if one.key in taken else one.key, label=one.name) for one in files]
+    own = [replace(_run_action(one), key="" if one.key in taken else one.key, label=one.name) for one in files]
     return KeyTable((*own, *ACTIONS), GROUPS)
 
 

@@ -25,10 +25,10 @@ from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame, ReplayPosition
 from confman_tui.tui.state.ui_state import UiState
 
-FEED_S = 0.1
-LEAD_S = 2.0
+FEED_INTERVAL_S = 0.1
+JUMP_LEAD_S = 2.0
 """A jump to an election stops this long before it, so that the election's beginning can be seen."""
-SLACK_S = 1.0
+JUMP_SLACK_S = 1.0
 """A jump to the previous election skips an election that was jumped to within this time."""
 MAX_TOAST_SPEED = 4.0
 """At higher speeds nobody could read toasts."""
@@ -65,7 +65,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         self.recording = recording
         self.source = ReplaySession(recording, self.clock)
         self._recorded_lag = RecordedLag()
-        self._jumped_to = recording.start
+        self._last_jump_target = recording.start
         keymap = replay_keymap(options.keymap)
         super().__init__(self.source, replace(options, clock=self.clock, keymap=keymap), lag=lag or self._recorded_lag)
         self.keyframes = Keyframes(recording, self.initial_state)
@@ -83,7 +83,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
 
     def _begin(self) -> None:
         self.seek(self.recording.start)
-        self.set_interval(FEED_S, self._feed)
+        self.set_interval(FEED_INTERVAL_S, self._feed)
         if self.recording.remark:
             self.toast(self.recording.remark, "warning")
 
@@ -133,7 +133,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
     def why_unavailable(self, action: str) -> str | None:
         return self._why_unavailable(action, self.key_context())
 
-    def _why_unavailable(self, action: str, circumstances: KeyContext) -> str | None:
+    def _why_unavailable(self, action: str, context: KeyContext) -> str | None:
         match action:
             case "replay.next" if self._adjacent_election(1) is None:
                 return "No election begins after this moment."
@@ -143,11 +143,11 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
                 return "No round of a drill has ended yet."
             case "series" if self.state.series is None:
                 return "No step of a series has ended yet."
-            case "details" if circumstances.selected is None or circumstances.selected.started is None:
+            case "details" if context.selected is None or context.selected.started is None:
                 return "It has not run yet."
             case _ if action.startswith("replay."):
                 return None
-        return why_unavailable(action, circumstances)
+        return why_unavailable(action, context)
 
     def key_hints(self) -> tuple[KeyHint, ...]:
         found = hints(self.key_context(), self.options.keymap, self.KEY_TABLE, self._why_unavailable)
@@ -159,9 +159,9 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         marks = self.keyframes.elections
         if step > 0:
             # the election jumped to is still ahead, since a jump stops before it
-            after = self._jumped_to if here < self._jumped_to <= here + LEAD_S + 0.001 else here
+            after = self._last_jump_target if here < self._last_jump_target <= here + JUMP_LEAD_S + 0.001 else here
             return next((mark for mark in marks if mark.at > after), None)
-        return next((mark for mark in reversed(marks) if mark.at < here + LEAD_S - SLACK_S), None)
+        return next((mark for mark in reversed(marks) if mark.at < here + JUMP_LEAD_S - JUMP_SLACK_S), None)
 
     def action_replay_pause(self) -> None:
         if self.clock.ended:
@@ -185,8 +185,8 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
     def action_replay_election(self, step: int) -> None:
         mark = self._adjacent_election(step)
         if mark is not None:
-            self._jumped_to = mark.at
-            self.seek(mark.at - LEAD_S)
+            self._last_jump_target = mark.at
+            self.seek(mark.at - JUMP_LEAD_S)
 
     # -- leaving ----------------------------------------------------------------------------------------------------
 

@@ -12,8 +12,8 @@ from textual.strip import Strip
 
 from confman_tui.tui.terminal.escape_codes import SegmentWriter
 
-_BEGIN = "\x1b[?25l\x1b[0m\x1b[2J\x1b[H"
-_END = "\x1b[0m\x1b[?25h"
+_SETUP_TERMINAL = "\x1b[?25l\x1b[0m\x1b[2J\x1b[H"
+_RESTORE_TERMINAL = "\x1b[0m\x1b[?25h"
 
 
 class Asciicast:
@@ -35,9 +35,9 @@ class Asciicast:
         self.byte_count = len(self._lines[0]) + 1
 
     def frame(self, at: float, rows: Sequence[Strip]) -> None:
-        text = _changes(self._rows, rows)
+        text = _encode_changed_rows(self._rows, rows)
         if not self._rows:
-            text = _BEGIN + text
+            text = _SETUP_TERMINAL + text
         self._rows = list(rows)
         if text:
             self._event(at, "o", text)
@@ -46,7 +46,7 @@ class Asciicast:
         self._event(at, "m", label)
 
     def end(self, at: float) -> bytes:
-        self._event(at, "o", _END)
+        self._event(at, "o", _RESTORE_TERMINAL)
         self._event(at, "x", "0")
         return b"".join(line + b"\n" for line in self._lines)
 
@@ -59,7 +59,7 @@ class Asciicast:
         self.byte_count += len(line) + 1
 
 
-def _changes(before: Sequence[Strip], rows: Sequence[Strip]) -> str:
+def _encode_changed_rows(before: Sequence[Strip], rows: Sequence[Strip]) -> str:
     writer = SegmentWriter(ColorSystem.TRUECOLOR)
     for number, row in enumerate(rows):
         if number >= len(before) or list(before[number]) != list(row):

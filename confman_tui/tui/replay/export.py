@@ -46,7 +46,7 @@ def run_export(settings: Settings) -> tuple[str, int]:
     title = f"{run.manifest.scenario} · {run.id}"
     # the default keys, so that recordings match the help whatever the user's own keymap is
     options = replace(options_of(settings, run), keymap={}, remember_theme=None)
-    cast = asyncio.run(record(recording, options, settings.size, title, f"{PROGRAM} replay {run.id}", _progress))
+    cast = asyncio.run(record(recording, options, settings.size, title, f"{PROGRAM} replay {run.id}", _print_progress))
     if recording.remark:
         sys.stderr.write(f"{PROGRAM}: {clean(recording.remark, 400)}\n")
     if settings.output == STDOUT:
@@ -57,7 +57,7 @@ def run_export(settings: Settings) -> tuple[str, int]:
     return f"recording: {path}", EXIT_OK
 
 
-def _progress(done: int, of: int) -> None:
+def _print_progress(done: int, of: int) -> None:
     if sys.stderr.isatty():
         sys.stderr.write(f"\r{PROGRAM}: frame {done} of {of}" + ("\n" if done == of else ""))
     elif done % _FRAMES_PER_LOG_LINE == 0:

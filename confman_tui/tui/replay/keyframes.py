@@ -82,7 +82,7 @@ class Keyframes:
             elif isinstance(event, ElectionAdvanced | ElectionMeasured):
                 elections[event.election.origin] = event.election
         names = now.state.names
-        self.elections = [Bookmark(at, election_text(held, names)) for at, held in sorted(elections.items())]
+        self.elections = [Bookmark(at, election_text(election, names)) for at, election in sorted(elections.items())]
 
     def at(self, count: int) -> Keyframe:
         """Return the TUI's state after the first ``count`` events."""

@@ -33,7 +33,7 @@ from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 from confman_tui.tui.widgets.keybar import KeyBar
 
-Done = TypeVar("Done")
+T = TypeVar("Done")
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +84,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
     # -- reading --------------------------------------------------------------------------------------------------
 
     def reload(self) -> None:
-        self._run_guarded(self._reload(), "read")
+        self._run_toasting_errors(self._reload(), "read")
 
     async def _reload(self) -> None:
         found_now = await on_thread(lambda: reading.list_runs(self._store), "saved runs")
@@ -97,7 +97,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
                 self._host.toast(problem, "warning")
         self._reported_problems = found_now.problems
 
-    def _run_guarded(self, work: Awaitable[None], group: str) -> None:
+    def _run_toasting_errors(self, work: Awaitable[None], group: str) -> None:
         async def guarded() -> None:
             try:
                 await work
@@ -111,7 +111,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
         self.run_worker(guarded(), group=f"runs {group}", exclusive=True, exit_on_error=False)
 
-    def _may_read(self) -> bool:
+    def _check_readable(self) -> bool:
         reason = self._host.why_unreadable()
         if reason is not None:
             self._host.toast(reason, "warning")
@@ -175,12 +175,12 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     # -- keys -----------------------------------------------------------------------------------------------------
 
-    def _chosen(self) -> list[RunRow]:
+    def _marked_or_current(self) -> list[RunRow]:
         marked = [row for row in self._rows if row.id in self._marked]
         cursor = self.table.at_cursor
         return marked or ([cursor] if cursor is not None else [])
 
-    def _stored(self, row: RunRow) -> StoredRun | None:
+    def _run_or_toast(self, row: RunRow) -> StoredRun | None:
         if row.manifest is None:
             self._host.toast(row.damage or f"{row.id} can't be read", "error")
             return None
@@ -188,8 +188,8 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def action_open(self) -> None:
         row = self.table.at_cursor
-        stored = self._stored(row) if row is not None else None
-        if stored is None or not self._may_read():
+        stored = self._run_or_toast(row) if row is not None else None
+        if stored is None or not self._check_readable():
             return
 
         async def work() -> None:
@@ -197,7 +197,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             doing = SavedRunActions(self._write_report, self._host.replay)
             self.app.push_screen(dialog_for(run, self._renderer, doing))
 
-        self._run_guarded(work(), "open")
+        self._run_toasting_errors(work(), "open")
 
     def action_steps(self, show: bool | None = None) -> None:
         """Show or hide the steps of the series under the cursor; None toggles."""
@@ -211,19 +211,19 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def action_check(self) -> None:
         row = self.table.at_cursor
-        stored = self._stored(row) if row is not None else None
-        if stored is None or not self._may_read():
+        stored = self._run_or_toast(row) if row is not None else None
+        if stored is None or not self._check_readable():
             return
 
         async def work() -> None:
             checked = await on_thread(lambda: check_saved(self._store, stored), "check run")
             self.app.push_screen(CheckDialog(checked, self._renderer))
 
-        self._run_guarded(work(), "open")
+        self._run_toasting_errors(work(), "open")
 
     def action_mark(self) -> None:
         row = self.table.at_cursor
-        if row is None or self._stored(row) is None:
+        if row is None or self._run_or_toast(row) is None:
             return
         if row.id in self._marked:
             self._marked.remove(row.id)
@@ -242,9 +242,9 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             many = f"{len(chosen)} runs are marked" if len(chosen) > 2 else "space marks a run"
             self._host.toast(f"Two runs are compared: {many}.", "warning")
             return
-        pair = [self._stored(row) for row in sorted(chosen, key=lambda row: row.started)]
+        pair = [self._run_or_toast(row) for row in sorted(chosen, key=lambda row: row.started)]
         before, after = pair
-        if before is None or after is None or not self._may_read():
+        if before is None or after is None or not self._check_readable():
             return
 
         async def work() -> None:
@@ -252,11 +252,11 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             report = partial(self._write_report, comparison=compared.comparison)
             self.app.push_screen(ComparisonDialog(compared, self._renderer, report))
 
-        self._run_guarded(work(), "compare")
+        self._run_toasting_errors(work(), "compare")
 
     def action_label(self) -> None:
         row = self.table.at_cursor
-        stored = self._stored(row) if row is not None else None
+        stored = self._run_or_toast(row) if row is not None else None
         if stored is None:
             return
         if stored.manifest.newer:  # fields that this version does not know would be lost
@@ -265,19 +265,19 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
         def on_chosen(text: str | None) -> None:
             if text is not None and text != stored.manifest.label:
-                self._run_guarded(self._change_and_reload(lambda: self._store.label(stored.id, text)), "change")
+                self._run_toasting_errors(self._change_and_reload(lambda: self._store.label(stored.id, text)), "change")
 
         self.app.push_screen(LabelDialog(stored.id, stored.manifest.label), on_chosen)
 
     def action_delete(self) -> None:
-        chosen = self._chosen()
-        if not chosen or any(self._stored(row) is None for row in chosen):
+        chosen = self._marked_or_current()
+        if not chosen or any(self._run_or_toast(row) is None for row in chosen):
             return
         ids = [row.id for row in chosen]
 
         def on_chosen(sure: bool | None) -> None:
             if sure:
-                self._run_guarded(self._change_and_reload(lambda: self._store.remove(ids)), "change")
+                self._run_toasting_errors(self._change_and_reload(lambda: self._store.remove(ids)), "change")
 
         self.app.push_screen(delete_confirmation(chosen, self._rows), on_chosen)
 
@@ -288,24 +288,24 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             await self._reload()
 
     def action_report(self) -> None:
-        stored = [self._stored(row) for row in reversed(self._chosen())]
+        stored = [self._run_or_toast(row) for row in reversed(self._marked_or_current())]
         runs = tuple(run for run in stored if run is not None)
         if runs and len(runs) == len(stored):
             self._write_report(runs)
 
     def _write_report(self, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> None:
-        if not self._may_read():
+        if not self._check_readable():
             return
 
         async def work() -> None:
             path = await on_thread(lambda: reading.save_report(self._store, runs, comparison), "report")
             self._host.toast(f"Report written: {path}", "information")
 
-        self._run_guarded(work(), "report")
+        self._run_toasting_errors(work(), "report")
 
     def action_replay(self) -> None:
         row = self.table.at_cursor
-        stored = self._stored(row) if row is not None else None
+        stored = self._run_or_toast(row) if row is not None else None
         if stored is not None:
             self._host.replay(stored)
 

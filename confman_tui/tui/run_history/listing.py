@@ -80,25 +80,25 @@ class RunRow:
             RunMarker.OVER_LIMIT: State.OVER_LIMIT,
             RunMarker.PART: "in progress" if self.in_progress else "aborted",
         }
-        said = words.get(self.marker)
-        if said is None and self.manifest is not None:
+        pieces = words.get(self.marker)
+        if pieces is None and self.manifest is not None:
             # the glyph says the state where the reason needs the room
-            said = "passed" if self.marker is RunMarker.GOOD else clean(label_of(self.manifest.figures.verdict), 80)
-        return said or ""
+            pieces = "passed" if self.marker is RunMarker.GOOD else clean(label_of(self.manifest.figures.verdict), 80)
+        return pieces or ""
 
 
 def verdict_marker(manifest: Manifest) -> RunMarker:
-    figures = manifest.figures
-    if figures.state:
+    metrics = manifest.figures
+    if metrics.state:
         marked = RunMarker.STOPPED if manifest.stopped_early else RunMarker.DOUBTFUL
-        moods = {"passed": RunMarker.GOOD, "failed": RunMarker.BROKEN, "marked": marked}
-        moods[State.OVER_LIMIT] = RunMarker.OVER_LIMIT
-        return moods.get(
-            figures.state, RunMarker.STOPPED if figures.verdict == STOPPED_IN_WARMUP else RunMarker.DOUBTFUL
+        markers = {"passed": RunMarker.GOOD, "failed": RunMarker.BROKEN, "marked": marked}
+        markers[State.OVER_LIMIT] = RunMarker.OVER_LIMIT
+        return markers.get(
+            metrics.state, RunMarker.STOPPED if metrics.verdict == STOPPED_IN_WARMUP else RunMarker.DOUBTFUL
         )
-    if figures.lost or figures.verdict in _FAILED_VERDICTS or (figures.requests and figures.failed == figures.requests):
+    if metrics.lost or metrics.verdict in _FAILED_VERDICTS or (metrics.requests and metrics.failed == metrics.requests):
         return RunMarker.BROKEN
-    if figures.verdict in _WARNING_VERDICTS:
+    if metrics.verdict in _WARNING_VERDICTS:
         return RunMarker.DOUBTFUL
     return RunMarker.STOPPED if manifest.stopped_early else RunMarker.GOOD
 
@@ -123,7 +123,7 @@ _NO_VALUE = float("-inf")
 _TIME_FORMATS_BY_WIDTH = {19: "%Y-%m-%d %H:%M:%S", 14: "%m-%d %H:%M:%S", 0: "%m-%d %H:%M"}
 
 
-def _when(row: RunRow, width: int) -> str:
+def _start_time_text(row: RunRow, width: int) -> str:
     if row.manifest is None:
         return numbers.NOTHING
     moment = datetime.fromtimestamp(row.manifest.started)
@@ -172,7 +172,7 @@ def _metric_column(title: str, width: int, rank: int) -> RunColumn:
 
 MARK_WIDTH = 3
 COLUMNS: tuple[RunColumn, ...] = (
-    RunColumn("when", 19, 0, _when, lambda row: row.started, left=True),
+    RunColumn("when", 19, 0, _start_time_text, lambda row: row.started, left=True),
     RunColumn("label", 18, 8, _label, lambda row: _label(row, 200).casefold(), left=True, ascending=True),
     RunColumn("scenario", 26, 1, _name, lambda row: _name(replace(row, steps=0), 80), left=True, ascending=True),
     RunColumn("cluster", 15, 9, _cluster, lambda row: _cluster(row, 200), left=True, ascending=True),
@@ -271,25 +271,25 @@ def details_line(row: RunRow) -> str:
     run = row.manifest
     if run is None:
         return clean(row.damage or f"{row.id} can't be read", 400)
-    said = [steps_text(run, row.steps) if row.steps else "", run.label, run.cluster.name]
-    figures = run.figures
-    if figures.elections:
-        said.append("1 election" if figures.elections == 1 else f"{figures.elections} elections")
-    if figures.longest_without_writes_s is not None:
-        said.append(f"{numbers.short_seconds(figures.longest_without_writes_s)} write downtime")
-    if figures.client_stall_s is not None:
-        said.append(f"client stall {numbers.short_seconds(figures.client_stall_s)}")
+    pieces = [steps_text(run, row.steps) if row.steps else "", run.label, run.cluster.name]
+    metrics = run.figures
+    if metrics.elections:
+        pieces.append("1 election" if metrics.elections == 1 else f"{metrics.elections} elections")
+    if metrics.longest_without_writes_s is not None:
+        pieces.append(f"{numbers.short_seconds(metrics.longest_without_writes_s)} write downtime")
+    if metrics.client_stall_s is not None:
+        pieces.append(f"client stall {numbers.short_seconds(metrics.client_stall_s)}")
     users = "" if run.users is None else "1 user" if run.users == 1 else f"{run.users:,} users"
-    said += [run.kind if run.kind != "scenario" else "", users, f"tier {run.tier}" if run.tier else ""]
+    pieces += [run.kind if run.kind != "scenario" else "", users, f"tier {run.tier}" if run.tier else ""]
     if run.rate is not None:
-        said.append(f"at {numbers.format_target_rate(run.rate)}")
+        pieces.append(f"at {numbers.format_target_rate(run.rate)}")
     if run.duration_s is not None:
-        said.append(f"{run.duration_s:.1f} s")
+        pieces.append(f"{run.duration_s:.1f} s")
     if run.repeats > 1:
-        said.append(f"run {run.repeat} of {run.repeats}")
+        pieces.append(f"run {run.repeat} of {run.repeats}")
     if run.entries_before is not None:
-        said.append(f"{numbers.count(run.entries_before)} keys at start")
-    said.append(f"{run.git_branch} {run.git_commit[:7]}".strip())
+        pieces.append(f"{numbers.count(run.entries_before)} keys at start")
+    pieces.append(f"{run.git_branch} {run.git_commit[:7]}".strip())
     if run.newer:
-        said.insert(0, "written by a newer version of this program: what is understood is shown")
-    return clean(" · ".join([run.id, *(part for part in said if part)]), 400)
+        pieces.insert(0, "written by a newer version of this program: what is understood is shown")
+    return clean(" · ".join([run.id, *(part for part in pieces if part)]), 400)

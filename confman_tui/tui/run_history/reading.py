@@ -57,13 +57,13 @@ def load_run(stored: StoredRun) -> OpenedRun:
 def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
     """Compare two runs, comparable or not, with their repeats (same label or ``--repeat``). Raises `UsageError` for
     drill against scenario, the same run twice or no results, and `ResultsError` for damaged files."""
-    before, after = _repeats(store, old, new), _repeats(store, new, old)
+    before, after = _with_repeats(store, old, new), _with_repeats(store, new, old)
     comparison = compare_runs(before, after, anyway=True)
     earlier, later = (tuple(load_run(run) for run in side) for side in (before, after))
     return ComparedRuns(comparison, earlier, later, (old, new))
 
 
-def _repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:
+def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:
     mine, theirs = run.manifest, other.manifest
     if mine.label and mine.label != theirs.label:
         alike = (mine.kind, mine.scenario, mine.tier)

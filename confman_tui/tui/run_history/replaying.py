@@ -10,14 +10,14 @@ from pathlib import Path
 
 from textual.app import App, SuspendNotSupported
 
-from confman_tui.core.child_process.start import environment
+from confman_tui.core.child_process.start import child_environment
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
 
 _TERMINATE_TIMEOUT_S = 2.0
 
 
 def command(run: str, output_dir: Path) -> list[str]:
-    """Return the command that replays this run. A replay needs no API key, and gets none (`environment`)."""
+    """Return the command that replays this run. A replay needs no API key, and gets none (`child_environment`)."""
     return [sys.executable, "-P", "-m", "confman_tui", "replay", run, "--output-dir", str(output_dir)]
 
 
@@ -35,7 +35,7 @@ async def replay(app: App[int], argv: Sequence[str]) -> str:
 
 
 async def _run(argv: Sequence[str]) -> int:
-    process = await asyncio.create_subprocess_exec(*argv, env=environment())
+    process = await asyncio.create_subprocess_exec(*argv, env=child_environment())
     try:
         return await process.wait()
     finally:

@@ -184,12 +184,12 @@ class OpenedWatch(OpenedScenario):
     def show(self) -> None:
         stored = self.saved_run.stored
         account = self.course.history.account if self.course is not None else RunTimeline()
-        words, manifest = listing.state_of(stored.manifest), stored.manifest
+        text, manifest = listing.state_of(stored.manifest), stored.manifest
         if (view := account.watched.view) is not None:
-            words += f" · {watch_headline(account.watched, manifest.ended or view.at)}"
+            text += f" · {watch_headline(account.watched, manifest.ended or view.at)}"
         record = account.watched.health
         members = members_table(record.latest, "Members at the end") if record.latest is not None else NO_TABLE
-        self.write("verdict", text_block((words, "plain")), members, seen_findings_table(record))
+        self.write("verdict", text_block((text, "plain")), members, seen_findings_table(record))
         self.write("figures", *(partial(card, one, self._names) for one in account.elections[-MAX_ELECTION_CARDS:]))
         self.write("rest", listing.run_details_table(stored))
 

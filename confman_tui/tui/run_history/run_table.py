@@ -17,9 +17,9 @@ from textual.widgets import DataTable
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.run_history.listing import MARK_WIDTH, RunColumn, RunMarker, RunRow, SortOrder, columns_for
 
-CHUNK = 60
+CHUNK_ROWS = 60
 """Rows added at a time: Textual measures every cell of a new row, which takes a second for two thousand rows."""
-_AHEAD = 20
+_PRELOAD_ROWS = 20
 """How many rows are added in advance below the cursor or the visible area."""
 _CHUNK_PAUSE_S = 0.002
 """The pause between two chunks, so that Textual can measure one before the next."""
@@ -96,11 +96,11 @@ class RunTable(DataTable[Text]):
             self.post_message(self.SortAsked(event.column_key.value))
 
     def on_data_table_row_highlighted(self, event: DataTable.RowHighlighted) -> None:
-        self._add_near(event.cursor_row)
+        self._preload_near(event.cursor_row)
 
     def watch_scroll_y(self, old_value: float, new_value: float) -> None:
         super().watch_scroll_y(old_value, new_value)
-        self._add_near(int(new_value) + self.size.height)
+        self._preload_near(int(new_value) + self.size.height)
 
     async def action_last(self) -> None:
         await self._go_to(len(self._all_rows) - 1)
@@ -144,19 +144,19 @@ class RunTable(DataTable[Text]):
             self.run_worker(self._go_to(place), group="place", exclusive=True, exit_on_error=False)
 
     def _title(self, column: RunColumn, width: int) -> Text:
-        words = column.title
+        title = column.title
         if column.title == self._order.title:
             arrow = _ARROWS[self._order.reverse]
-            words = f"{words}{arrow}" if cell_len(words) < width else f"{words[: width - 1]}{arrow}"
-        return Text(words.ljust(width) if column.left else words.rjust(width))
+            title = f"{title}{arrow}" if cell_len(title) < width else f"{title[: width - 1]}{arrow}"
+        return Text(title.ljust(width) if column.left else title.rjust(width))
 
-    def _add_near(self, row: int) -> None:
-        if not self._clearing and self.row_count < len(self._all_rows) and row + _AHEAD >= self.row_count:
+    def _preload_near(self, row: int) -> None:
+        if not self._clearing and self.row_count < len(self._all_rows) and row + _PRELOAD_ROWS >= self.row_count:
             self._add_chunk()
 
     def _add_chunk(self) -> None:
         look = self._theme_styles
-        for row in self._all_rows[self.row_count : self.row_count + CHUNK]:
+        for row in self._all_rows[self.row_count : self.row_count + CHUNK_ROWS]:
             self.add_row(self._mark(row, look), *self._cells(row, look), key=row.id)
 
     def _mark(self, row: RunRow, look: ThemeStyles) -> Text:
@@ -175,7 +175,7 @@ class RunTable(DataTable[Text]):
         return cells
 
 
-def marker_style(mood: RunMarker, look: ThemeStyles) -> str:
+def marker_style(marker: RunMarker, look: ThemeStyles) -> str:
     colours = {
         RunMarker.GOOD: look.good,
         RunMarker.BROKEN: f"bold {look.alarm}",
@@ -186,13 +186,13 @@ def marker_style(mood: RunMarker, look: ThemeStyles) -> str:
         RunMarker.DAMAGED: f"bold {look.alarm}",
         RunMarker.NEWER: f"bold {look.warn}",
     }
-    return colours[mood]
+    return colours[marker]
 
 
 def _highlight_style(title: str, row: RunRow, look: ThemeStyles) -> str:
     if title == "verdict" and row.marker is not RunMarker.GOOD:
         return marker_style(row.marker, look)
-    figures = row.manifest.figures if row.manifest is not None else None
-    if figures is not None and ((title == "failed" and figures.failed) or (title == "lost" and figures.lost)):
+    metrics = row.manifest.figures if row.manifest is not None else None
+    if metrics is not None and ((title == "failed" and metrics.failed) or (title == "lost" and metrics.lost)):
         return f"bold {look.alarm}"
     return look.accent if title == "label" else ""

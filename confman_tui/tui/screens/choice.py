@@ -32,7 +32,7 @@ class ChoiceDialog(Dialog[Choice], Generic[Choice]):
         with Box(self._title, "↑ ↓ enter · esc"):
             if self._about:
                 yield Static(Content(clean(self._about, 400)), markup=False)
-            yield OptionList(*(Option(Content(words)) for words, _ in self._choices))
+            yield OptionList(*(Option(Content(label)) for label, _ in self._choices))
 
     def on_mount(self) -> None:
         options = self.query_one(OptionList)

@@ -213,14 +213,14 @@ class Dashboard(ScreenUnderDialogs[None]):
         if self._has_node_metrics and not self._read_only:
             wanted = with_metrics(wanted, width)
         wanted = with_readable_graphs(wanted, taken_rows=self._run_is_over)
-        if wanted == self.plan and not force and self._placed_width == width:
+        if wanted == self.plan and not force and self._layout_width == width:
             return
-        self.plan, self._placed_width = wanted, width
+        self.plan, self._layout_width = wanted, width
         with self.app.batch_update():
             self._apply_plan(wanted, width)
         self.post_message(self.LayoutChanged())
 
-    _placed_width = 0
+    _layout_width = 0
 
     def _apply_plan(self, wanted: Plan, width: int) -> None:
         away, chosen = self._is_offline, self._page
@@ -266,8 +266,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._bottom.set_class(beside, "beside")
         self.table.display = wanted.table > 0
         self.log_pane.display = wanted.log > 0
-        share, least, most = TABLE_SHARE
-        self.table.styles.width = max(least, min(most, int(width * share))) if beside else width
+        share, low, high = TABLE_SHARE
+        self.table.styles.width = max(low, min(high, int(width * share))) if beside else width
         self.table.styles.height = wanted.table
         self.log_pane.styles.height = wanted.log
         self.running_row.display = wanted.running > 0 and not away

@@ -84,7 +84,7 @@ class DetailsDialog(ResultDialog):
             operations = live_operations_table(
                 row.sample if row.scenario.workload.keys or row.scenario.workload.name else None
             )
-            return [_so_far(row), operations, thresholds, generator], [
+            return [_live_counts_table(row), operations, thresholds, generator], [
                 failed,
                 tables.node_shares_table(row.per_node, name),
             ]
@@ -107,7 +107,7 @@ class DetailsDialog(ResultDialog):
         ]
 
 
-def _so_far(row: Row) -> Table:
+def _live_counts_table(row: Row) -> Table:
     last = row.sample if row.rate is not None else None
     return Table.of_pairs(
         "So far",

@@ -20,10 +20,10 @@ from confman_tui.tui.screens.result_dialog import Block, ResultDialog, table_lin
 
 
 def finding_blocks(findings: Sequence[Finding], title: str = "Checks") -> list[Block]:
-    return [replace(findings_table(findings), title=title), *(partial(_evidence, one) for one in findings)]
+    return [replace(findings_table(findings), title=title), *(partial(_evidence_lines, one) for one in findings)]
 
 
-def _evidence(finding: Finding, width: int, look: ThemeStyles) -> list[Content]:
+def _evidence_lines(finding: Finding, width: int, look: ThemeStyles) -> list[Content]:
     notes = text_block(*((note, "plain") for note in finding.evidence.notes), title=f"Evidence: {finding.check}")
     axis = axis_lines(finding.evidence, width)
     return [

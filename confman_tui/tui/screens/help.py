@@ -20,7 +20,7 @@ from confman_tui.tui.keys.table import LIVE, KeyTable
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.text import wrap
 
-_METRICS = (
+_METRIC_HELP = (
     ("write downtime", "the cluster accepted no write: from one acknowledged write to the next"),
     ("client stall", "the longest that one user went without a success, think time excluded"),
     ("writes succeed", "acknowledged writes of the run; between runs, of a probe that writes once a second"),
@@ -105,15 +105,15 @@ class HelpDialog(Dialog[None]):
     def _meanings(self, width: int) -> list[Content]:
         columns = _Columns(self.look, width, MEANING_INDENT if width >= 56 else 16)
         columns.heading("Metrics")
-        for name, words in _METRICS:
-            columns.entry(name, words, self.look.strong)
+        for name, meaning in _METRIC_HELP:
+            columns.entry(name, meaning, self.look.strong)
         if "zoom_in" in self._table.by_id:
             columns.heading("In the panes")
-            for keys, words in _PANE_KEYS:
-                columns.entry(keys, words, self.look.strong)
+            for keys, meaning in _PANE_KEYS:
+                columns.entry(keys, meaning, self.look.strong)
         columns.heading("Nodes")
-        for state, words in STATE_HELP.items():
-            columns.entry(f"{STATE_GLYPHS[state]} {STATE_TEXT[state]}", words, self.look.state(state))
+        for state, meaning in STATE_HELP.items():
+            columns.entry(f"{STATE_GLYPHS[state]} {STATE_TEXT[state]}", meaning, self.look.state(state))
         return columns.lines
 
 

@@ -38,7 +38,7 @@ class PageViewer(MarkdownViewer):
     def __init__(self) -> None:
         super().__init__(open_links=False)
         self.topic = ""
-        self._trail: list[tuple[str, float]] = []
+        self._back_stack: list[tuple[str, float]] = []
 
     async def go(self, location: str | PurePath) -> None:
         page, _, anchor = str(location).partition("#")
@@ -47,13 +47,13 @@ class PageViewer(MarkdownViewer):
             self.notify(str(location), title="Not in the manual", markup=False)
             return
         if self.topic:
-            self._trail.append((self.topic, self.scroll_y))
+            self._back_stack.append((self.topic, self.scroll_y))
         await self._show(topic, 0)
         self.call_after_refresh(self.document.goto_anchor, anchor)
 
     async def back(self) -> None:
-        if self._trail:
-            await self._show(*self._trail.pop())
+        if self._back_stack:
+            await self._show(*self._back_stack.pop())
 
     async def _show(self, topic: str, scroll_y: float) -> None:
         if topic != self.topic:

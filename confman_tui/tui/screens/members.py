@@ -15,7 +15,7 @@ from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
 from confman_tui.tui.state.ui_state import UiState
 
-_OFFER = "h compares data hashes (etcd; not during a run). Each member reads its whole database."
+_COMPARE_HINT = "h compares data hashes (etcd; not during a run). Each member reads its whole database."
 
 
 class MembersDialog(ResultDialog):
@@ -46,5 +46,5 @@ class MembersDialog(ResultDialog):
     def show(self) -> None:
         if (health := self._state.health) is not None:
             headline = text_block((health_headline(health), HEALTH_TONES[health.state]))
-            comparison = text_block((health.data_comparison or _OFFER, "plain"))
+            comparison = text_block((health.data_comparison or _COMPARE_HINT, "plain"))
             self.write("health", headline, members_table(health), comparison, findings_table(health))

@@ -11,11 +11,11 @@ from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.forms import AskDialog
 
 
-def _number(value: float | None) -> str:
+def _number_text(value: float | None) -> str:
     return "" if value is None else f"{value:.10g}"
 
 
-def _size(size: int) -> str:
+def _exact_size_text(size: int) -> str:
     for unit, factor in (("MB", 1024 * 1024), ("KB", 1024)):
         if size % factor == 0:
             return f"{size // factor}{unit}"
@@ -34,18 +34,18 @@ class OverridesDialog(AskDialog[Settings]):
 
     def compose(self) -> ComposeResult:
         present = self._present
-        users = ", ".join(map(str, present.user_steps)) or _number(present.users)
-        rate = ", ".join(map(str, present.rate_steps)) or _number(present.rate)
-        payload = ", ".join(map(_size, present.payload_steps)) or _size(present.payload_bytes)
+        users = ", ".join(map(str, present.user_steps)) or _number_text(present.users)
+        rate = ", ".join(map(str, present.rate_steps)) or _number_text(present.rate)
+        payload = ", ".join(map(_exact_size_text, present.payload_steps)) or _exact_size_text(present.payload_bytes)
         with Box("settings of the next runs", "tab · enter · esc"):
             yield from self.field("users", users, "1, 10, 50: a series", "per scenario")
             yield from self.field("rate", rate, "req/s; 100, 200: a series", "closed loop")
-            yield from self.field("duration", _number(present.duration_s), "such as 30 or 2m", "per scenario")
+            yield from self.field("duration", _number_text(present.duration_s), "such as 30 or 2m", "per scenario")
             yield from self.field("payload", payload, "10, 1KB, 1MB: a series", "1KB")
-            yield from self.field("warmup", _number(present.warmup_s), "seconds, not measured", "0")
+            yield from self.field("warmup", _number_text(present.warmup_s), "seconds, not measured", "0")
             yield from self.field("repeat", str(present.repeat), "runs of each scenario", "1")
             yield from self.field("routing", present.routing or "", "round-robin, pinned", "healthy")
-            yield from self.field("keepalive", _number(present.keepalive_s), "round-robin timeout, s", "40")
+            yield from self.field("keepalive", _number_text(present.keepalive_s), "round-robin timeout, s", "40")
             yield from self.buttons()
 
     def on_mount(self) -> None:

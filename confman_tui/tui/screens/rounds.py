@@ -60,6 +60,6 @@ class RoundsDialog(ResultDialog):
                 verification_table(ended.verification, name),
                 text_block((ended.verdict, "plain")),
             )
-        judged = [(str(one.number), one.election) for one in done if one.judged and one.election is not None]
-        self.write("rounds", rounds_table(done, name), recovery_table(done, name), partial(bars, judged))
+        conclusive = [(str(one.number), one.election) for one in done if one.judged and one.election is not None]
+        self.write("rounds", rounds_table(done, name), recovery_table(done, name), partial(bars, conclusive))
         self.draw(round_graphs(done[-MAX_ROUND_GRAPHS:]))

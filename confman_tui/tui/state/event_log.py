@@ -81,8 +81,8 @@ class EventLog:
 
     def _drop_outdated_cards(self, origin: float) -> None:
         for place in range(len(self.lines) - 1, -1, -1):
-            held = self.lines[place].election
-            if held is not None and (held.origin == origin or self.lines[place].ongoing):
+            election = self.lines[place].election
+            if election is not None and (election.origin == origin or self.lines[place].ongoing):
                 del self.lines[place]
 
     def rename_nodes(self, names: Mapping[str, str]) -> None:
@@ -137,7 +137,7 @@ _ELECTION_STEP_FACTS = frozenset(
 _BEFORE_ELECTION_S, _AFTER_ELECTION_S = 0.1, 1.0
 
 
-def _step_of(event: Event) -> str | None:
+def _election_step_node(event: Event) -> str | None:
     match event:
         case FactObserved(fact) if fact.kind in _ELECTION_STEP_FACTS:
             return ""
@@ -158,8 +158,8 @@ def next_topic(topic: Topic | None) -> Topic | None:
 
 def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> LogLine:
     at = election.origin + seconds_of(election)
-    words = election_text(election, names, ongoing=ongoing)
-    return LogLine(at, "◔", words, Topic.CLUSTER, event_text.election_level(election), election, ongoing)
+    text = election_text(election, names, ongoing=ongoing)
+    return LogLine(at, "◔", text, Topic.CLUSTER, event_text.election_level(election), election, ongoing)
 
 
 def describe(event: Event, names: Mapping[str, str], known: Collection[float], now: float) -> LogLine | None:
@@ -172,7 +172,7 @@ def describe(event: Event, names: Mapping[str, str], known: Collection[float], n
     way_out = "; 'remove leftovers' deletes them" if isinstance(event, LeftoversFound) else ""
     fact = event if isinstance(event, FactObserved) else None
     text = clean(line.text) + way_out
-    return LogLine(line.at, line.glyph, text, line.topic, line.level, step_of=_step_of(event), fact=fact)
+    return LogLine(line.at, line.glyph, text, line.topic, line.level, step_of=_election_step_node(event), fact=fact)
 
 
 def deferred_text(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Mapping
 
-_BITS = 6
+_PRECISION_BITS = 6
 """Significant bits that are retained: 32 buckets per doubling, each at most 3 % wide."""
 
 
 class LatencyBuckets:
     """One second's latencies, bucketed on first use, because most terminals have no room for the histogram."""
 
-    __slots__ = ("_buckets", "_counted")
+    __slots__ = ("_buckets", "_counts_by_us")
 
     def __init__(self, counts_by_us: Mapping[int, int]) -> None:
-        self._counted = counts_by_us
+        self._counts_by_us = counts_by_us
         self._buckets: Counter[int] | None = None
 
     @property
@@ -23,12 +23,12 @@ class LatencyBuckets:
         """Requests per bucket, by the bucket's lower bound in µs."""
         if self._buckets is None:
             found: Counter[int] = Counter()
-            held = found.get
-            for value, count in self._counted.items():
-                shift = max(value.bit_length() - _BITS, 0)
+            count_of = found.get
+            for value, count in self._counts_by_us.items():
+                shift = max(value.bit_length() - _PRECISION_BITS, 0)
                 slot = value >> shift << shift
-                found[slot] = held(slot, 0) + count
-            self._buckets, self._counted = found, {}
+                found[slot] = count_of(slot, 0) + count
+            self._buckets, self._counts_by_us = found, {}
         return self._buckets
 
 

@@ -86,9 +86,9 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         state.view = event.view
         state.loop_lag_s = event.loop_lag_s
         if state.crashed_nodes:
-            answered = {node.node: node.last_answer or 0.0 for node in event.view.nodes}
+            responded_at = {node.node: node.last_answer or 0.0 for node in event.view.nodes}
             state.crashed_nodes = {
-                node: notice for node, notice in state.crashed_nodes.items() if answered.get(node, 0.0) <= notice.at
+                node: notice for node, notice in state.crashed_nodes.items() if responded_at.get(node, 0.0) <= notice.at
             }
         if tuple(state.names) != (nodes := tuple(view.node for view in event.view.nodes)):
             state.names = display_names(nodes, state.health)

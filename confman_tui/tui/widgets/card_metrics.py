@@ -31,29 +31,32 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
         history.activity(node, now - COUNTS_WINDOW_S, now),
     )
     if lately is not None:
-        parts += [_durations("heartbeat", lately.heartbeats, 0, look), _durations("fsync", lately.flushes, 2, look)]
+        parts += [
+            _durations_part("heartbeat", lately.heartbeats, 0, look),
+            _durations_part("fsync", lately.flushes, 2, look),
+        ]
         parts.append(Part(f"{lately.pending} pending" if lately.pending else "", look.text, 5))
     if minute is not None:
-        parts.append(Part(_counted(minute.to_candidate, "campaign", "campaigns"), look.warn, 1))
-        parts.append(Part(_counted(minute.pre_votes, "pre-vote", "pre-votes"), look.text, 4))
-        parts.append(Part(_counted(minute.slow_applies, "slow apply", "slow applies"), look.warn, 2))
+        parts.append(Part(_count_text(minute.to_candidate, "campaign", "campaigns"), look.warn, 1))
+        parts.append(Part(_count_text(minute.pre_votes, "pre-vote", "pre-votes"), look.text, 4))
+        parts.append(Part(_count_text(minute.slow_applies, "slow apply", "slow applies"), look.warn, 2))
         parts.append(Part("log compaction" if minute.deleted_bytes else "", look.dim, 3))
     return line(width, parts, gap=" · ") if any(part.text for part in parts) else None
 
 
-def _durations(what: str, found: Durations, rank: int, look: ThemeStyles) -> Part:
+def _durations_part(what: str, found: Durations, rank: int, look: ThemeStyles) -> Part:
     if found.mean_ms is None:
         return Part("")
     label, sign = ("max ", "≤") if found.p99_ms is None else ("", "p99")
-    mean, slowest = f"{what} {_number(found.mean_ms)} ms", f"{sign} {_number(found.peak_ms)}"
+    mean, slowest = f"{what} {_format_ms(found.mean_ms)} ms", f"{sign} {_format_ms(found.peak_ms)}"
     slow = found.slowest_over_ms >= SLOW_MS
     short = f"{what} {slowest} ms" if slow else mean
     return Part(f"{mean}, {label}{slowest}", look.warn if slow else look.text, rank, short, 5)
 
 
-def _number(ms: float) -> str:
+def _format_ms(ms: float) -> str:
     return f"{ms:.1f}" if ms < 10 else f"{ms:.0f}"
 
 
-def _counted(count: int, one: str, many: str) -> str:
+def _count_text(count: int, one: str, many: str) -> str:
     return "" if not count else f"1 {one}" if count == 1 else f"{count} {many}"

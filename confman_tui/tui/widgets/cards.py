@@ -26,12 +26,12 @@ from confman_tui.tui.widgets.card_metrics import metrics_line
 from confman_tui.tui.widgets.lines import Lines
 
 _STATE_LABEL_OVERRIDES = {NodeState.LEADER: "LEADER"}
-_UNDONE = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTART})
+_UNDO_KINDS = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTART})
 HEAD_WIDTH, ALIGNED_WIDTH = 22, 76
 """From `ALIGNED_WIDTH` on, one-line cards pad their heading to `HEAD_WIDTH`, so that the details line up."""
 MIN_SPARKLINE_WIDTH = 8
 """The node's CPU use is hidden if it would leave the sparkline fewer cells."""
-KEEP_UNDONE_S = 30.0
+SHOW_UNDONE_S = 30.0
 
 
 _BLOCKS = "▁▂▃▄▅▆▇█"
@@ -80,11 +80,11 @@ class NodeCard(Lines):
 
     def _update_tooltip(self, frame: Frame) -> None:
         view = self._view(frame)
-        words = f"{clean(self.node, 80)}: {STATE_TEXT[view.state]} ({STATE_HELP[view.state]})"
-        if why := _why_failed(frame, view):
-            words += f". {why}"
-        if str(self.tooltip) != words:
-            self.tooltip = Content(words)
+        tooltip = f"{clean(self.node, 80)}: {STATE_TEXT[view.state]} ({STATE_HELP[view.state]})"
+        if why := _failure_text(frame, view):
+            tooltip += f". {why}"
+        if str(self.tooltip) != tooltip:
+            self.tooltip = Content(tooltip)
 
     def _update_border(self, frame: Frame) -> None:
         view, look = self._view(frame), self.look
@@ -127,14 +127,14 @@ class NodeCard(Lines):
     def _full_card_lines(
         self, frame: Frame, view: NodeView, width: int, height: int, look: ThemeStyles
     ) -> Sequence[Content]:
-        first = line(width, _facts(frame, view, look), gap=" · ")
-        latency, cpu = _latency(view), _cpu(frame, self.node)
+        first = line(width, _status_parts(frame, view, look), gap=" · ")
+        latency, cpu = _ping_text(view), _cpu_text(frame, self.node)
         if cpu and width - len(latency) - len(cpu) - 5 >= MIN_SPARKLINE_WIDTH:
             latency = f"{latency} · {cpu}"
         spark = sparkline(tuple(frame.history.last_minute_polls(self.node)), max(0, width - len(latency) - 2))
         second = Content.assemble((f"{latency}  ", look.text), (spark, look.state(view.state)))
         done = _last_fault_text(frame, self.node)
-        error = _why_failed(frame, view)
+        error = _failure_text(frame, view)
         third = Content.assemble((fit(error, width), look.dim)) if error else second
         mark = Content.assemble((fit(f"⚑ {done}", width), f"bold {look.warn}")) if done else None
         metrics = None if error else metrics_line(frame.history.metrics, self.node, frame.now, width, look)
@@ -151,7 +151,7 @@ class NodeCard(Lines):
         if width >= ALIGNED_WIDTH:
             head = head.ljust(HEAD_WIDTH)
         parts = [Part(head, f"bold {look.state(view.state)}", 0)]
-        parts += [Part(part.text, part.style, part.rank + 1, part.short) for part in _facts(frame, view, look)]
+        parts += [Part(part.text, part.style, part.rank + 1, part.short) for part in _status_parts(frame, view, look)]
         if (notice := frame.state.crashed_nodes.get(view.node)) is not None:
             parts.append(Part(clean(notice.word), look.text, 2))
         if done:
@@ -160,15 +160,15 @@ class NodeCard(Lines):
             parts.append(Part(f"⚑ {done}", f"bold {look.warn}", 3, f"⚑ {short}"))
         right = []
         if view.state not in FAILED_STATES:
-            right = [Part(_cpu(frame, self.node), look.dim, 5)]
-            right.append(Part(_latency(view), look.text, 4))
+            right = [Part(_cpu_text(frame, self.node), look.dim, 5)]
+            right.append(Part(_ping_text(view), look.text, 4))
             right.append(
                 Part(sparkline(tuple(frame.history.last_minute_polls(self.node)), 10), look.state(view.state), 6)
             )
         return line(width, parts, right)
 
 
-def _why_failed(frame: Frame, view: NodeView) -> str:
+def _failure_text(frame: Frame, view: NodeView) -> str:
     if view.state not in FAILED_STATES:
         return ""
     notice = frame.state.crashed_nodes.get(view.node)
@@ -180,7 +180,7 @@ def _heading(view: NodeView, frame: Frame) -> str:
     return f"{STATE_GLYPHS[view.state]} {name_of(view.node, frame.state.names)}  {word}"
 
 
-def _facts(frame: Frame, view: NodeView, look: ThemeStyles) -> list[Part]:
+def _status_parts(frame: Frame, view: NodeView, look: ThemeStyles) -> list[Part]:
     parts = []
     term = Part(f"term {view.term}", look.term(view.term), 1) if view.term is not None else Part("")
     if view.state in FAILED_STATES:
@@ -197,13 +197,13 @@ def _facts(frame: Frame, view: NodeView, look: ThemeStyles) -> list[Part]:
     parts.append(term)
     if view.state is NodeState.FOLLOWER_OF_DEAD and view.names_leader:
         parts.append(Part(f"follows {name_of(view.names_leader, frame.state.names)}", look.state(view.state), 1))
-    parts += _vitals(frame, view.node, look)
+    parts += _health_parts(frame, view.node, look)
     if view.since is not None:
         parts.append(Part(f"since {numbers.time_of_day(view.since, 0)}", look.dim, 3))
     return parts
 
 
-def _vitals(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
+def _health_parts(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
     """Return alarms, replication lag and database size, where reported. Parts with a finding are dropped last."""
     health = frame.state.health
     if health is None or (member := health.member(node)) is None:
@@ -231,11 +231,11 @@ def _vitals(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
     ]
 
 
-def _latency(view: NodeView) -> str:
+def _ping_text(view: NodeView) -> str:
     return "ping —" if view.latency_s is None or view.state in FAILED_STATES else f"ping {view.latency_s * 1000:.1f} ms"
 
 
-def _cpu(frame: Frame, node: str) -> str:
+def _cpu_text(frame: Frame, node: str) -> str:
     """Return the node process's CPU use in per cent of a core; empty if it is remote or unknown."""
     watched = frame.state.generator
     cpu = watched.node_cpu.get(node) if watched is not None else None
@@ -247,7 +247,7 @@ def _last_fault_text(frame: Frame, node: str) -> str:
     if fault is None:
         return ""
     ago = max(0.0, frame.now - fault.at)
-    if fault.kind in _UNDONE and ago > KEEP_UNDONE_S:
+    if fault.kind in _UNDO_KINDS and ago > SHOW_UNDONE_S:
         return ""
     amount = format_amount(fault.kind, fault.amount)
     if fault.kind is FaultKind.PARTITION:

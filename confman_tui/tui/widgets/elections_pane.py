@@ -30,8 +30,8 @@ class ElectionsPane(FrameLines):
 
     def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
-        held = (election for election in state.elections if not election.stalled)
-        done = sorted(held, key=lambda election: election.origin, reverse=True)[:height]
+        completed = (election for election in state.elections if not election.stalled)
+        done = sorted(completed, key=lambda election: election.origin, reverse=True)[:height]
         whole_s = max(map(seconds_of, done), default=0.0)
         lines = []
         if state.ongoing_election is not None:
@@ -45,6 +45,6 @@ class ElectionsPane(FrameLines):
                 if state.replayed or state.watched is not None
                 else f": {kill} kills the leader, {drill} measures several in a row"
             )
-            words = f"none yet{way}"
-            lines.append(Content.assemble((words, look.dim)))
+            text = f"none yet{way}"
+            lines.append(Content.assemble((text, look.dim)))
         return lines[:height]

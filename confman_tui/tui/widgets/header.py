@@ -25,15 +25,15 @@ class Header(FrameLines):
         if frame.replay is not None:
             name = header_parts.replay_badge(frame.replay, look)
         own = header_parts.generator(frame, look) if state.watched is None else []
-        health = _health(state.health, look)
+        health = _health_parts(state.health, look)
         first = line(
             width, [name, *health, *header_parts.cluster(state, look), *header_parts.polling_interval(state, look)], own
         )
         right = header_parts.activity(frame, look, width)
         if frame.events_behind is not None:
             behind = "1 event" if frame.events_behind == 1 else f"{frame.events_behind} events"
-            held = f" ‖ view held · {behind} behind · {shown_key('hold', frame.state.keymap)} resumes "
-            right = [Part(held, look.pill(look.warn), 1, f" ‖ held · {behind} behind ")]
+            frozen = f" ‖ view held · {behind} behind · {shown_key('hold', frame.state.keymap)} resumes "
+            right = [Part(frozen, look.pill(look.warn), 1, f" ‖ held · {behind} behind ")]
         left = [header_parts.writes_badge(frame, look), header_parts.leadership(state, look)]
         if state.watched is not None:
             left, right = (
@@ -48,7 +48,7 @@ class Header(FrameLines):
         return (first, second) if height > 1 else (second,)
 
 
-def _health(health: ClusterHealth | None, look: ThemeStyles) -> list[Part]:
+def _health_parts(health: ClusterHealth | None, look: ThemeStyles) -> list[Part]:
     if health is None:
         return []
     glyph = {Health.HEALTHY: "●", Health.DEGRADED: "▲", Health.UNAVAILABLE: "✕"}[health.state]

@@ -18,7 +18,7 @@ from confman_tui.tui.state.frame import Frame, ReplayPosition
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part, clean
 
-SCREEN_LAG_LIMIT_S = 0.1
+TUI_LAG_LIMIT_S = 0.1
 """From this event-loop lag on, the header says that the TUI, not the cluster, is slow."""
 FRESH_S = 1.0
 """Writes count as succeeding if the last acknowledgement is younger than this."""
@@ -106,12 +106,12 @@ def elections(watched: WatchSummary, look: ThemeStyles) -> Part:
     causes = ", ".join(f"{count} {cause.text}" for cause, count in counts.items())
     if not many:
         return Part("no election seen", look.dim, 1)
-    words = f"{many} election{'s' * (many != 1)}"
+    text = f"{many} election{'s' * (many != 1)}"
     return Part(
-        f"{words}: {causes} · longest without a leader {numbers.short_seconds(watched.longest_leaderless_s)}",
+        f"{text}: {causes} · longest without a leader {numbers.short_seconds(watched.longest_leaderless_s)}",
         look.warn,
         1,
-        words,
+        text,
     )
 
 
@@ -127,8 +127,8 @@ def leadership(state: UiState, look: ThemeStyles) -> Part:
     return Part(f"no leader ({reason})", f"bold {look.alarm}", 1, "no leader", 4)
 
 
-def unlisted_leader_text(stranger: str, state: UiState) -> str:
-    name = short_names((*state.names, stranger))[stranger]
+def unlisted_leader_text(leader: str, state: UiState) -> str:
+    name = short_names((*state.names, leader))[leader]
     return f"leader {clean(name, 60)} is not among --nodes"
 
 
@@ -230,8 +230,8 @@ def _run_progress(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     parts += _next_scenario(state, look)
     if row.started.step:
         parts.append(Part(clean(row.started.step, 60), look.dim, 6))
-    if words := read_routing_text(row.started.reads):
-        parts.append(Part(words, look.dim, 6))
+    if text := read_routing_text(row.started.reads):
+        parts.append(Part(text, look.dim, 6))
     if row.started.runs > 1:
         parts.append(Part(f"run {row.started.run} of {row.started.runs}", look.dim, 6))
     return parts
@@ -249,7 +249,7 @@ def generator(frame: Frame, look: ThemeStyles) -> list[Part]:
         return parts
     if sample is not None and exceeded_limit(sample, frame.state.generator) is not None:
         return [Part("generator ● busy", look.warn, 4), Part(_short_limit_reason(frame), look.warn, 7)]
-    if frame.screen_lag_s >= SCREEN_LAG_LIMIT_S:
+    if frame.screen_lag_s >= TUI_LAG_LIMIT_S:
         return [Part(f"generator ● ok, TUI lag {frame.screen_lag_s * 1000:.0f} ms", look.warn, 4)]
     parts = [Part("load generator ● ok", look.good, 4, "generator ● ok", 7)]
     cpu = _busiest_cpu(sample) if sample is not None else None
@@ -295,7 +295,7 @@ def replay_badge(mark: ReplayPosition, look: ThemeStyles) -> Part:
     return Part(f" {glyph} REPLAY {place} · {word} ", look.pill(look.accent), 0, f" {glyph} REPLAY {place} ", 4)
 
 
-def _nodes(count: int) -> str:
+def _node_count_text(count: int) -> str:
     return "1 node" if count == 1 else f"{count} nodes"
 
 
@@ -309,7 +309,7 @@ def cluster(state: UiState, look: ThemeStyles) -> list[Part]:
     if config.insecure:
         parts.append(Part("insecure: certificates not checked", look.alarm, 4, "insecure"))
     of_ours = "demo cluster, fsync" if config.fsync else "demo cluster"
-    of_ours = of_ours if config.demo else _nodes(len(config.nodes))
+    of_ours = of_ours if config.demo else _node_count_text(len(config.nodes))
     parts.append(Part(of_ours, look.dim, 2, "demo", 7) if config.demo else Part(of_ours, look.dim, 7))
     if config.rtt_ms:
         parts.append(Part(f"RTT {config.rtt_ms} ms", look.warn, 1))
@@ -339,8 +339,8 @@ def cluster(state: UiState, look: ThemeStyles) -> list[Part]:
         changed.append(f"warm-up {config.warmup_s:g} s")
     if config.repeat > 1:
         changed.append(f"{config.repeat} runs")
-    if words := read_routing_text(config.reads):
-        changed.append(words)
+    if text := read_routing_text(config.reads):
+        changed.append(text)
     if config.routing:
         changed.append(f"routing {config.routing}")
     if changed:

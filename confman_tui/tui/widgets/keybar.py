@@ -48,7 +48,7 @@ class KeyBar(Lines):
                 if spans:
                     spans.append(" " * _GAP)
                     at += _GAP
-                end = at + _length(hint)
+                end = at + _hint_width(hint)
                 self._click_areas.append((number, at, end, hint))
                 spans += [(hint.key, f"bold {look.accent}"), (f" {hint.label}", look.text)]
                 at = end
@@ -75,7 +75,7 @@ class KeyBar(Lines):
         self.tooltip = None
 
 
-def _length(hint: KeyHint) -> int:
+def _hint_width(hint: KeyHint) -> int:
     return cell_len(hint.key) + 1 + cell_len(hint.label)
 
 
@@ -86,13 +86,13 @@ def pack_rows(hints: Sequence[KeyHint], width: int, height: int) -> list[list[Ke
         rows: list[list[KeyHint]] = [[]]
         used = 0
         for hint in chosen:
-            needed = _length(hint) + (_GAP if rows[-1] else 0)
+            needed = _hint_width(hint) + (_GAP if rows[-1] else 0)
             if rows[-1] and used + needed > width:
                 rows.append([])
-                used, needed = 0, _length(hint)
+                used, needed = 0, _hint_width(hint)
             rows[-1].append(hint)
             used += needed
-        if len(rows) <= height and all(sum(map(_length, row)) <= width for row in rows):
+        if len(rows) <= height and all(sum(map(_hint_width, row)) <= width for row in rows):
             return rows
         chosen.remove(max(chosen, key=lambda hint: hint.rank))
     return []

@@ -46,11 +46,11 @@ class LastRun(FrameLines):
             return ()
         if together := batch_parts(state, look):
             return (line(width, together, gap=" · "),)
-        said = verdict.parts(state.last_drill or state.last, state.last.name, look)
+        parts = verdict.parts(state.last_drill or state.last, state.last.name, look)
         series = state.series
         if series is not None and series.capacity is not None and series.points:
             is_last = series.points[-1].results[0].outcome.started == state.last.outcome.started
-            said = verdict.parts(series, "capacity", look) if is_last and not state.searching_capacity else said
+            parts = verdict.parts(series, "capacity", look) if is_last and not state.searching_capacity else parts
         span = state.last_span
         when = [Part(f"{format_clock(span[0])} to {format_clock(span[1])}", look.dim, 99)] if span is not None else []
-        return (line(width, said, when, gap=" · "),)
+        return (line(width, parts, when, gap=" · "),)

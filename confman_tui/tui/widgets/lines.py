@@ -101,9 +101,9 @@ class Lines(DirectCellsWidget):
         width, style = self.size.width, self.visual_style
         self.forget_dirty_regions()
         content = self._shown[y] if y < len(self._shown) else Content("")
-        kept = self._strips.get(y)
-        if kept is not None and kept[0] is content and kept[1] == style and kept[2] == width:
-            return kept[3]
+        cached = self._strips.get(y)
+        if cached is not None and cached[0] is content and cached[1] == style and cached[2] == width:
+            return cached[3]
         strip = Strip(self.styled(content, style), content.cell_length).adjust_cell_length(width, style.rich_style)
         self._strips[y] = (content, style, width, strip)
         return strip

@@ -51,24 +51,24 @@ class OfflinePanel(Lines):
         }.get(state.phase, f"Looking for the cluster and its leader · {waited}")
         lines = [Content.assemble((fit(heading, width), f"bold {look.alarm if offline else look.accent}"))]
         keys = [
-            Content.assemble((f"{key:>6}", f"bold {look.accent}"), (f"  {fit(words, width - 8)}", look.text))
-            for key, words in self._keys
+            Content.assemble((f"{key:>6}", f"bold {look.accent}"), (f"  {fit(label, width - 8)}", look.text))
+            for key, label in self._keys
         ]
         room = max(0, height - 1 - len(keys) - 1)
         airy = room >= 4
         texts = wrap(clean(state.phase_detail), width, max(1, min(5, room - airy))) if state.phase_detail else []
         middle = [Content.assemble((text, look.text)) for text in texts]
         if not offline and state.view is not None and state.view.unconfigured_leader is not None:
-            said = unlisted_leader_text(state.view.unconfigured_leader, state)
-            middle.append(Content.assemble((fit(said, width), f"bold {look.warn}")))
+            note = unlisted_leader_text(state.view.unconfigured_leader, state)
+            middle.append(Content.assemble((fit(note, width), f"bold {look.warn}")))
         if state.view is not None and len(state.view.nodes) + 1 + len(middle) + airy <= room:
             if middle:
                 middle.append(Content(""))
             for node in state.view.nodes:
                 head = f"{STATE_GLYPHS[node.state]} {name_of(node.node, state.names)}  {STATE_TEXT[node.state]}"
                 detail = clean(node.detail, 200)
-                said = f" · {detail}" if detail else ""
-                middle.append(Content.assemble((fit(head + said, width), look.state(node.state))))
+                note = f" · {detail}" if detail else ""
+                middle.append(Content.assemble((fit(head + note, width), look.state(node.state))))
         if airy:
             middle.insert(0, Content(""))
         return [*lines, *middle[: max(0, room)], Content(""), *keys]

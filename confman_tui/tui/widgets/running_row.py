@@ -59,25 +59,27 @@ class RunningRow(FrameLines):
             right.insert(0, Part(f"{waiting} {word}", f"bold {look.warn}", 2))
         if entries := fields.get("keys"):
             right.insert(0, Part(f"{entries} keys at start", look.dim, 4))
-        figures = [
+        metrics = [
             Part(f"{fields[title]} req/s" if title == "req/s" else f"{title} {fields[title]}", style, rank)
             for title, rank in (("req/s", 0), ("p50", 2), ("p95", 4), ("p99", 1), ("max", 3))
             if title in fields
         ]
-        if figures and (change := change_of(row.result)) is not None:
-            figures.insert(1, Part(fields["change"], change_style(change, look), 2))
-        if figures and fields.get("uncorr"):
-            figures.append(Part(f"uncorrected p99 {fields['uncorr']}", look.text, 3, f"uncorr. {fields['uncorr']}"))
+        if metrics and (change := change_of(row.result)) is not None:
+            metrics.insert(1, Part(fields["change"], change_style(change, look), 2))
+        if metrics and fields.get("uncorr"):
+            metrics.append(Part(f"uncorrected p99 {fields['uncorr']}", look.text, 3, f"uncorr. {fields['uncorr']}"))
         if running and frame.state.phase is Phase.VERIFYING:
-            words = f"{fields['requests']} requests; results follow after verification"
-            return (line(width, head, right), line(width, [Part(" ", ""), Part(words, look.dim)], gap=""))[:height]
+            text = f"{fields['requests']} requests; results follow after verification"
+            return (line(width, head, right), line(width, [Part(" ", ""), Part(text, look.dim)], gap=""))[:height]
         if row.result is not None:
             ended = frame.state.last_drill or row.result
-            said = line(width, batch_parts(frame.state, look) or verdict.parts(ended, row.result.name, look), gap=" · ")
-            return (said, line(width, [*head[1:], *figures, Part("ms", look.dim, 5)], right))[:height]
-        if not figures:
+            summary = line(
+                width, batch_parts(frame.state, look) or verdict.parts(ended, row.result.name, look), gap=" · "
+            )
+            return (summary, line(width, [*head[1:], *metrics, Part("ms", look.dim, 5)], right))[:height]
+        if not metrics:
             return (line(width, head, right),)
-        return (line(width, head, right), line(width, [Part(" ", ""), *figures, Part("ms", look.dim, 5)]))[:height]
+        return (line(width, head, right), line(width, [Part(" ", ""), *metrics, Part("ms", look.dim, 5)]))[:height]
 
     def _menu_lines(self, state: UiState, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         scenarios = [(row.scenario.key, row.scenario.name) for row in state.supported_rows]

@@ -62,7 +62,7 @@ def columns_for(width: int, *, open_loop: bool = False, compared: bool = False) 
     chosen = list(COLUMNS)
     for wanted, columns in ((open_loop, OPEN_LOOP_COLUMNS), (compared, CHANGE_COLUMN)):
         for before, column in columns.items() if wanted else ():
-            chosen.insert(next(place for place, held in enumerate(chosen, 1) if held.title == before), column)
+            chosen.insert(next(place for place, other in enumerate(chosen, 1) if other.title == before), column)
     while chosen and _KEY_WIDTH + sum(column.width + 1 for column in chosen) > width:
         chosen.remove(max(chosen, key=lambda column: column.rank))
     return tuple(chosen)
@@ -112,10 +112,10 @@ class ScenarioTable(Lines, can_focus=True):
         self._followed = running
         rows, key = frame.state.rows.values(), shown_key("details", frame.state.keymap)
         bound = any(row.limit for row in rows)
-        words = [GENERATOR_BOUND] * bound + [
+        reasons = [GENERATOR_BOUND] * bound + [
             label_of(row.verdict.why) for row in rows if row.verdict and row.verdict.why
         ]
-        hint = f"▲ {words[0]}: {key} for details" if words else ""
+        hint = f"▲ {reasons[0]}: {key} for details" if reasons else ""
         if hint != (self.border_subtitle or ""):
             self.border_subtitle = hint
         self.redraw()
@@ -164,7 +164,7 @@ class ScenarioTable(Lines, can_focus=True):
         )
         self._gap = "  " if _KEY_WIDTH + sum(column.width + 2 for column in columns) <= width else " "
         titles = ("key", *(column.title for column in columns))
-        lines = [_cells(titles, columns, look.dim, look.dim, self._gap)]
+        lines = [_table_line(titles, columns, look.dim, look.dim, self._gap)]
         self._scenario_by_line = []
         for index, row in enumerate(frame.state.shown_rows):
             lines.append(self._row(frame, row, columns, look, width, at_cursor=index == self.cursor))
@@ -176,10 +176,10 @@ class ScenarioTable(Lines, can_focus=True):
             fields = {"scenario": f"  all {len(suite)} defaults", "time": f"{queued} to go" if queued else ""}
             key = " " if frame.state.replayed else shown_key("suite", frame.state.keymap)
             values = (f" {key}", *(fields.get(column.title, "") for column in columns))
-            lines.append(_cells(values, columns, f"bold {look.accent}", look.text, self._gap))
-        return self._scrolled(lines, height)
+            lines.append(_table_line(values, columns, f"bold {look.accent}", look.text, self._gap))
+        return self._visible_lines(lines, height)
 
-    def _scrolled(self, lines: list[Content], height: int) -> list[Content]:
+    def _visible_lines(self, lines: list[Content], height: int) -> list[Content]:
         rows, room = len(lines) - 1, max(height - 1, 1)
         self._first_visible = max(0, self.cursor - room + 1, min(self._first_visible, self.cursor, rows - room))
         title = "scenarios · latency in ms"
@@ -219,14 +219,14 @@ class ScenarioTable(Lines, can_focus=True):
             styles["change"] = change_style(change, look)
         if row.verdict is not None and row.verdict.reasons:
             styles["time"] = style(row.verdict, look)
-        content = _cells(values, columns, f"bold {look.accent}", base, self._gap, tuple(styles.items()))
+        content = _table_line(values, columns, f"bold {look.accent}", base, self._gap, tuple(styles.items()))
         if at_cursor and self.has_focus:
             content = content.pad_right(max(0, width - content.cell_length)).stylize("reverse")
         return content
 
 
 @lru_cache(maxsize=64)
-def _cells(
+def _table_line(
     values: tuple[str, ...],
     columns: tuple[ScenarioColumn, ...],
     key_style: str,

@@ -30,7 +30,7 @@ class ThresholdRow(FrameLines):
         texts = [_threshold_text(one) for one in thresholds]
         if cell_len(_GAP.join(texts)) <= width:
             return (_joined([(text, _style(one, look)) for text, one in zip(texts, thresholds, strict=True)]),)
-        return (_joined(_abridged(thresholds, width, look)),)
+        return (_joined(_most_important_pieces(thresholds, width, look)),)
 
 
 def _threshold_text(one: ThresholdResult) -> str:
@@ -55,7 +55,9 @@ def _joined(pieces: Sequence[tuple[str, str]]) -> Content:
     return Content.assemble(*spans)
 
 
-def _abridged(thresholds: Sequence[ThresholdResult], width: int, look: ThemeStyles) -> list[tuple[str, str]]:
+def _most_important_pieces(
+    thresholds: Sequence[ThresholdResult], width: int, look: ThemeStyles
+) -> list[tuple[str, str]]:
     ordered = sorted(thresholds, key=lambda one: _STATES_BY_PRIORITY.index(one.state))
     for shown in range(len(ordered), 0, -1):
         pieces = [(_threshold_text(one), _style(one, look)) for one in ordered[:shown]]

@@ -39,12 +39,12 @@ async def _is_gone(
     if node is not None and node in view.responding and has_own_copy:
         with suppress(ClusterError, TimeoutError):
             async with asyncio.timeout(CHECK_WITHIN_S):
-                while not (gone := not await _holds_any(client, node, namespaces)):  # noqa: ASYNC110 (it polls a server)
+                while not (gone := not await _has_any_namespace(client, node, namespaces)):  # noqa: ASYNC110 (it polls a server)
                     await asyncio.sleep(_RETRY_S)
     return gone
 
 
-async def _holds_any(client: ClusterClient, node: str, namespaces: Collection[str]) -> bool:
+async def _has_any_namespace(client: ClusterClient, node: str, namespaces: Collection[str]) -> bool:
     if not isinstance(client.system, ForwardsReads):
         return any(found.path in namespaces for found in await client.list_namespaces(node))
     for name in namespaces:

@@ -21,7 +21,7 @@ USABLE_SHARE = 0.95
 DEFAULT_QUOTA = 2 * 1024**3
 """etcd's default, assumed for nodes that report their size but not their quota."""
 QUERY_TIMEOUT_S = 5.0
-_ENTRY_BYTES, _UNUSED_BYTES = 200, 4096
+_KEY_OVERHEAD_BYTES, _MAX_PAGE_SLACK_BYTES = 200, 4096
 """An entry takes room for its key and revisions, and leaves up to a page of the store unused."""
 
 
@@ -93,4 +93,4 @@ class Space:
 
 def stored_bytes(entries: float, value_bytes: int) -> int:
     """Return an upper estimate of what this many writes add to a node's database."""
-    return round(entries * (value_bytes + _ENTRY_BYTES + min(value_bytes, _UNUSED_BYTES)))
+    return round(entries * (value_bytes + _KEY_OVERHEAD_BYTES + min(value_bytes, _MAX_PAGE_SLACK_BYTES)))

@@ -29,7 +29,7 @@ class LeaseHolders:
     def __init__(self, caller: Caller, namespace: str, leases: int, ttl_s: int) -> None:
         self._caller, self._namespace, self._count, self._ttl_s = caller, namespace, leases, ttl_s
         # Frequent renewals show a revocation while the last acknowledged one still covers it.
-        self._every_s = min(max(ttl_s / 10, leases / _USUAL_RENEWALS_PER_S), ttl_s / MIN_RENEWALS_PER_TTL)
+        self._interval_s = min(max(ttl_s / 10, leases / _USUAL_RENEWALS_PER_S), ttl_s / MIN_RENEWALS_PER_TTL)
         self._run = secrets.randbits(61) | 1 << 61
         self._serials = count()
         self._registered = 0
@@ -43,7 +43,7 @@ class LeaseHolders:
 
         async def grant_some() -> None:
             for holder in holders:
-                self._holders.append(tasks.create_task(self._hold(holder, await self._grant(holder, first=True))))
+                self._holders.append(tasks.create_task(self._keep_alive(holder, await self._grant(holder, first=True))))
 
         await asyncio.gather(*(grant_some() for _ in range(8)))
 
@@ -52,8 +52,8 @@ class LeaseHolders:
         self._finishing.set()
         await asyncio.gather(*self._holders)
 
-    async def _hold(self, holder: int, lease: GrantedLease) -> None:
-        await sleep_unless(self._every_s * holder / self._count, self._finishing)
+    async def _keep_alive(self, holder: int, lease: GrantedLease) -> None:
+        await sleep_unless(self._interval_s * holder / self._count, self._finishing)
         for turn in count(holder):
             mark = FINAL if self._finishing.is_set() else 0
             caller = self._caller
@@ -63,11 +63,11 @@ class LeaseHolders:
             if ttl_s:
                 if mark:
                     return
-                await sleep_unless(renewal.start + self._every_s - caller.clock(), self._finishing)
+                await sleep_unless(renewal.start + self._interval_s - caller.clock(), self._finishing)
             elif ttl_s == 0 and await self._is_gone(holder, lease, turn, mark):
                 if mark:
                     return
-                await sleep_unless(self._every_s, self._finishing)
+                await sleep_unless(self._interval_s, self._finishing)
                 lease = await self._grant(holder)
             else:
                 await self._back_off()

@@ -52,7 +52,7 @@ class Watchers:
         self._caller, self._client, self._key = caller, client, key
         self._count, self._consistency = watchers, consistency
         self._writer_count = 4 if caller.system.limits_connections else WRITERS
-        self._sent = array("d", [0.0])
+        self._sent_at = array("d", [0.0])
         """When each number was sent."""
         self._first_timed = 0
         """Lower numbers were written before the watches were open."""
@@ -63,7 +63,7 @@ class Watchers:
     async def start(self, tasks: asyncio.TaskGroup) -> None:
         """Open all watches, wait until each delivers an event, and start the writers."""
         first = await self._put_until_acknowledged(0)
-        self._first_timed = len(self._sent)
+        self._first_timed = len(self._sent_at)
         for number in range(self._count):
             self._watchers.append(_Watcher(number, self._caller.member(number), first - 1))
             tasks.create_task(self._watch(self._watchers[-1]))
@@ -103,11 +103,11 @@ class Watchers:
             due += period * (1 + max(0.0, clock() - due) // period)
 
     async def _put(self, turn: int, mark: int, timeout_s: float) -> int:
-        caller, number = self._caller, len(self._sent)
-        self._sent.append(0.0)
+        caller, number = self._caller, len(self._sent_at)
+        self._sent_at.append(0.0)
 
         def call() -> Call[int]:
-            self._sent[number] = caller.clock()
+            self._sent_at[number] = caller.clock()
             return (yield from caller.system.put(self._key, number))
 
         if caller.system.limits_connections:
@@ -130,7 +130,7 @@ class Watchers:
             self._record(watcher, WriteOutcome.ACKNOWLEDGED, watcher.last_revision)
             try:
                 async with asyncio.timeout(None) as watcher.deadline:
-                    await self._follow(watcher)
+                    await self._record_events(watcher)
             except (ClusterError, TimeoutError, *MALFORMED) as error:
                 watcher.deadline = None
                 self._caller.error = str(error) if isinstance(error, ClusterError) else f"no events from {watcher.node}"
@@ -140,15 +140,15 @@ class Watchers:
             else:
                 watcher.node = watcher.home
 
-    async def _follow(self, watcher: _Watcher) -> None:
+    async def _record_events(self, watcher: _Watcher) -> None:
         """Record events until the watcher can return to its own member. Raises ClusterError when the watch ends."""
         caller, opened = self._caller, self._caller.clock()
         async with aclosing(self._messages(watcher)) as messages:
             async for changes in messages:
                 now = caller.clock()
                 for revision, number in changes.events:
-                    timed = self._first_timed <= number < len(self._sent)
-                    times = (self._sent[number] if timed else now, now)
+                    timed = self._first_timed <= number < len(self._sent_at)
+                    times = (self._sent_at[number] if timed else now, now)
                     event = (number, *times, watcher.node, WriteOutcome.ACKNOWLEDGED, None, watcher.number, revision)
                     caller.record(Operation(Kind.WATCH_EVENT, "", "", *event))
                     watcher.last_revision = max(watcher.last_revision, revision)

@@ -16,7 +16,7 @@ from confman_tui.tui.run_history import reading
 from confman_tui.tui.run_history.history_screen import HistoryScreen
 from confman_tui.tui.run_history.listing import BY_TITLE
 from confman_tui.tui.run_history.prompts import LabelDialog
-from confman_tui.tui.run_history.run_table import CHUNK, RunTable
+from confman_tui.tui.run_history.run_table import CHUNK_ROWS, RunTable
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.help import HelpDialog
 from tests.support import screen_runs, screen_story
@@ -295,16 +295,16 @@ async def test_the_screen_goes_on_while_a_slow_disk_is_read(tmp_path, monkeypatc
 
 @pytest.mark.heavy
 async def test_many_runs_are_laid_out_as_they_are_needed(tmp_path):
-    many = 3 * CHUNK
+    many = 3 * CHUNK_ROWS
     screen_runs.keep_many(tmp_path, many)
     async with open_screen(tmp_path) as board:
         screen = await opened(board, many)
         table = screen.query_one(RunTable)
-        assert table.row_count == CHUNK
+        assert table.row_count == CHUNK_ROWS
         assert f"runs · {many}" in board.text()
         for _ in range(8):
             await board.press("pagedown")
-        assert table.row_count > CHUNK
+        assert table.row_count > CHUNK_ROWS
         await board.press("end")
         await works(board, lambda: table.row_count == many, "all rows laid out")
         assert table.cursor_row == many - 1
@@ -314,7 +314,7 @@ async def test_many_runs_are_laid_out_as_they_are_needed(tmp_path):
         await works(board, lambda: table.row_count < many, "the runs read anew")
         await works(board, lambda: table.at_cursor == last, "the cursor on its run again")
         await board.press("s")
-        assert table.row_count == CHUNK
+        assert table.row_count == CHUNK_ROWS
         assert table.cursor_row == 0
 
 

@@ -28,7 +28,7 @@ class Intake:
 
     def __init__(self, master: MasterInterface) -> None:
         self._master = master
-        self._refused: set[str] = set()
+        self._wrong_version_ids: set[str] = set()
         self._expelled_connections: set[str] = set()
         self.refused_connections = 0
         self.dropped_messages = 0
@@ -89,7 +89,7 @@ class Intake:
         master = self._master
         match msg.type:
             case MessageKind.MESSAGE:
-                self._on_own_message(worker, msg.data)
+                self._on_custom_message(worker, msg.data)
                 return True
             case "quit":
                 master.drop_worker(worker, f"{worker.name} has left")
@@ -106,7 +106,7 @@ class Intake:
                 return not self._admit_exception(msg.data)
         return False
 
-    def _on_own_message(self, worker: WorkerRecord, message: messages.FromWorker) -> None:
+    def _on_custom_message(self, worker: WorkerRecord, message: messages.FromWorker) -> None:
         master = self._master
         if isinstance(message, ClockRequest):
             master.send(worker, ClockResponse(message.at, now()))
@@ -146,8 +146,8 @@ class Intake:
         their_version, our_version = messages.format_version(theirs, ours), messages.format_version(ours, theirs)
         sentence = f"the master runs confman-tui {our_version}, and this is {their_version}"
         self._master.send_locust_message(client_id, MessageKind.REFUSED, sentence)
-        if client_id not in self._refused and len(self._refused) < _MAX_REPORTED_WORKERS:
-            self._refused.add(client_id)
+        if client_id not in self._wrong_version_ids and len(self._wrong_version_ids) < _MAX_REPORTED_WORKERS:
+            self._wrong_version_ids.add(client_id)
             who = sanitize_text(hello.get("name") or "a worker", 60)
             self._master.report(f"{who} was refused: it runs confman-tui {their_version}, and this is {our_version}")
 

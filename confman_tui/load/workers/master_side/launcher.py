@@ -56,8 +56,8 @@ class LocalWorker:
         except OSError:
             return ""
         lines = [line.strip() for line in text.splitlines() if line.strip()]
-        words = "".join(letter for letter in lines[-1] if letter.isprintable()) if lines else ""
-        return words[:_MAX_LINE_LENGTH]
+        printable = "".join(letter for letter in lines[-1] if letter.isprintable()) if lines else ""
+        return printable[:_MAX_LINE_LENGTH]
 
 
 class Launcher:

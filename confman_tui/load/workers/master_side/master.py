@@ -35,7 +35,7 @@ log = logging.getLogger(__name__)
 START_TIMEOUT_S = 20.0
 """How long a local worker may take to start, even on a busy machine."""
 CHECK_EVERY_S = 0.1
-LATE_S = 2.0
+WORKER_LATE_AFTER_S = 2.0
 """A worker that sends nothing for this long during a run is reported as late."""
 _READY_AGAIN_TIMEOUT_S = 3.0
 
@@ -95,10 +95,10 @@ class Master:
                 self._reap_unjoined(started)
                 if local < plan.local:
                     raise WorkerError(f"{plan.local - local} of {plan.local} workers did not start within {limit:g} s")
-                away = self.intake.refused_connections
+                refused = self.intake.refused_connections
                 raise WorkerError(
                     f"{remote} of {plan.remote} remote workers joined at {self.address} within {limit:g} s"
-                    + (f"; {away} connections did not have the token" if away else "")
+                    + (f"; {refused} connections did not have the token" if refused else "")
                 )
             on_wait(WaitProgress(local + min(remote, plan.remote), plan.size, self.address, left))
             gevent.sleep(0.02)
@@ -161,9 +161,9 @@ class Master:
         self.run = None
         for worker in self.workers.values():
             worker.in_run = False
-        belong = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
+        joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
         for local in list(self._launcher.alive.values()):
-            if local.pid not in belong:
+            if local.pid not in joined:
                 self._launcher.reap(local)  # it was given up while its process still runs
 
     def send(self, worker: WorkerRecord, message: FromMaster) -> None:
@@ -238,7 +238,12 @@ class Master:
         node = self.runner.clients.get(worker.id)
         if node is not None and node.state == STATE_MISSING:
             self.drop_worker(worker, f"{worker.name} has missed its heartbeats and was dropped")
-        elif worker.in_run and not worker.late and worker.drained is None and at - worker.last_message_at > LATE_S:
+        elif (
+            worker.in_run
+            and not worker.late
+            and worker.drained is None
+            and at - worker.last_message_at > WORKER_LATE_AFTER_S
+        ):
             worker.late = True
             self.trouble(worker, f"{worker.name} is late: it has sent nothing for {at - worker.last_message_at:.1f} s")
 

@@ -77,7 +77,7 @@ class DistributedRun:
         self._master = master
         master.reset_cancel()
         self._workers: list[WorkerRecord] = []
-        self._worker_defect = ""
+        self._first_worker_bug = ""
         """The first error in a worker's own code; empty without any."""
         self._checkers: dict[str, WorkerReportChecker] = {}
         self._end = Event()
@@ -145,7 +145,7 @@ class DistributedRun:
             case RunBroken(error=error, defect=defect):
                 # this affects one worker only: the others may be all right
                 sentence = f"{worker.name}: {sanitize_text(error)}"
-                self._worker_defect = self._worker_defect or (sentence if defect else "")
+                self._first_worker_bug = self._first_worker_bug or (sentence if defect else "")
                 self._master.drop_worker(worker, sentence)
 
     def on_stats(self, worker: WorkerRecord, report: Stats) -> bool:
@@ -243,8 +243,8 @@ class DistributedRun:
     def _raise_fatal_error(self) -> None:
         if self._fatal_error is not None:
             raise self._fatal_error
-        if self._worker_defect and not self._workers:
-            raise EngineDefect(self._worker_defect)
+        if self._first_worker_bug and not self._workers:
+            raise EngineDefect(self._first_worker_bug)
 
     def _users_per_worker(self, workers: list[WorkerRecord]) -> list[int]:
         users, count = self._plan.users, len(workers)

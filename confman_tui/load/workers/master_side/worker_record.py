@@ -10,7 +10,7 @@ from confman_tui.load.workers.plan import WorkerPlan
 from confman_tui.load.workers.protocol.envelope import Stats
 from confman_tui.load.workers.protocol.messages import FromMaster, Pulse, RunMessage, WorkerDrained
 
-_SPARE_MESSAGES = 5_000
+_MESSAGE_BURST = 5_000
 _MESSAGES_PER_S = 500
 """Limit per worker, which sends some sixty a second; but messages queue up while this program is paused."""
 
@@ -33,7 +33,7 @@ class WorkerRecord:
 
     @property
     def is_flooding(self) -> bool:
-        return self.message_count > _SPARE_MESSAGES + _MESSAGES_PER_S * (self.last_message_at - self.joined_at)
+        return self.message_count > _MESSAGE_BURST + _MESSAGES_PER_S * (self.last_message_at - self.joined_at)
 
 
 class RunListener(Protocol):

@@ -31,7 +31,7 @@ _UserNumber = Annotated[int, Meta(ge=0, le=MAX_USERS)]
 _UsersByClass = Annotated[dict[Annotated[str, Meta(max_length=40)], _UserNumber], Meta(max_length=8)]
 _RequestCount = Annotated[int, Meta(ge=0, le=_MAX_REQUESTS_PER_REPORT)]
 _Milliseconds = Annotated[float, Meta(ge=0, le=1e8)]
-_Sum = Annotated[float, Meta(ge=0, le=1e14)]
+_TotalMilliseconds = Annotated[float, Meta(ge=0, le=1e14)]
 _Timestamp = Annotated[float, Meta(ge=0, le=1e11)]
 _Latencies = Annotated[dict[Annotated[int, Meta(ge=0, le=10**8)], _RequestCount], Meta(max_length=4_000)]
 _PerSecond = Annotated[dict[Annotated[int, Meta(ge=0, le=10**11)], _RequestCount], Meta(max_length=4_000)]
@@ -69,7 +69,7 @@ class StatsEntry(TypedDict):
     num_requests: _RequestCount
     num_none_requests: _RequestCount
     num_failures: _RequestCount
-    total_response_time: _Sum
+    total_response_time: _TotalMilliseconds
     max_response_time: _Milliseconds
     min_response_time: _Milliseconds | None
     total_content_length: Annotated[int, Meta(ge=0, le=2**60)]
@@ -107,7 +107,7 @@ class _Exception(TypedDict):
     traceback: Annotated[str, Meta(max_length=200_000)]
 
 
-class _Acknowledged(TypedDict):
+class _JoinAck(TypedDict):
     index: Annotated[int, Meta(ge=0)]
 
 
@@ -140,7 +140,7 @@ _MASTER_MESSAGE_TYPES: dict[str, Any] = {
     MessageKind.REFUSED: Annotated[str, Meta(max_length=300)],
     MessageKind.WAIT: Annotated[str, Meta(max_length=300)] | None,
     MessageKind.MESSAGE: bytes,
-    "ack": _Acknowledged | None,
+    "ack": _JoinAck | None,
     "spawn": _Spawn,
     "spawning_complete": _UserCount,
     "stop": None,

@@ -87,7 +87,7 @@ def min_wire_bytes(size: int) -> int:
 class GatedConnection:
     """One accepted connection, forwarded to its own ROUTER within the byte limit. Used on one hub's thread."""
 
-    def __init__(self, outer: Any, keeper: Gatekeeper) -> None:
+    def __init__(self, outer: Any, gatekeeper: Gatekeeper) -> None:
         self.number = next(_connection_numbers)
         self.buffered_bytes = 0
         """Bytes forwarded to libzmq that are not yet part of a consumed message."""
@@ -96,12 +96,12 @@ class GatedConnection:
         """The name from the connection's first whole message; None before that, or if the name is malformed."""
         self.closed = False
         self._address = b""
-        self._keeper = keeper
+        self._gatekeeper = gatekeeper
         self._peer_socket = outer
         self._unix_socket: Any = None
         self._router: Any = None
         self._bytes_to_peer = 0
-        self._delivering = False
+        self._waiting_for_queue = False
         self._closed_by_peer = False
         self._dropped_by_libzmq = False
         """Whether libzmq ended the connection, for a missing token, another protocol or an oversized part."""
@@ -139,7 +139,7 @@ class GatedConnection:
             self._unix_socket.close()
         if self._router is not None:
             self._router.close(linger=0)
-        self._keeper.on_closed(self, refused=refused)
+        self._gatekeeper.on_closed(self, refused=refused)
 
     # -- its greenlets
 
@@ -154,7 +154,7 @@ class GatedConnection:
                     self._forward_to_libzmq(first)
                 self._drain()
         except BadSender as error:
-            self._keeper.on_invalid(self, str(error))
+            self._gatekeeper.on_invalid(self, str(error))
         except (OSError, zmq.ZMQError) as error:
             log.warning("a connection at the workers' port was given up: %s", error)
         finally:
@@ -163,10 +163,10 @@ class GatedConnection:
     def _open_router(self) -> None:
         listener, self._unix_socket, endpoint = private_socket_pair()
         try:
-            router = self._router = self._keeper.context.socket(zmq.ROUTER)
+            router = self._router = self._gatekeeper.context.socket(zmq.ROUTER)
             router.setsockopt(zmq.HANDSHAKE_IVL, int(HANDSHAKE_TIMEOUT_S * 1000))
             router.setsockopt(zmq.CURVE_SERVER, 1)
-            router.setsockopt(zmq.CURVE_SECRETKEY, self._keeper.secret)
+            router.setsockopt(zmq.CURVE_SECRETKEY, self._gatekeeper.secret)
             router.setsockopt(zmq.MAXMSGSIZE, MAX_WORKER_MESSAGE_BYTES)
             router.setsockopt(zmq.USE_FD, listener.fileno())
             router.bind(endpoint)
@@ -179,7 +179,7 @@ class GatedConnection:
 
     def _forward_to_libzmq(self, data: bytes) -> None:
         while data and not self._outbound_greenlet.ready():
-            self._keeper.make_room(self)
+            self._gatekeeper.make_room(self)
             self.buffered_bytes += len(data)
             self._unix_socket.sendall(data)
             self._wait_for_room()
@@ -213,12 +213,12 @@ class GatedConnection:
                 if not self._address:
                     self._address, self.client_id = address, envelope.connection_id(address)
                 if router.getsockopt(zmq.RCVMORE):
-                    self._keeper.on_invalid(self, "it has more than one part")
+                    self._gatekeeper.on_invalid(self, "it has more than one part")
                     self.close()
                     return
-                self._delivering = True
-                self._keeper.on_message(self, data)
-                self._delivering = False
+                self._waiting_for_queue = True
+                self._gatekeeper.on_message(self, data)
+                self._waiting_for_queue = False
 
     @property
     def _free_bytes(self) -> int:
@@ -231,7 +231,7 @@ class GatedConnection:
             # as long as a message waits to be taken, the connection is not stuck
             if (
                 self._progress.wait(STUCK_TIMEOUT_S / _STUCK_CHECKS)
-                or self._keeper.has_backlog
+                or self._gatekeeper.has_backlog
                 or self._has_undelivered_message
             ):
                 checks = 0
@@ -242,7 +242,7 @@ class GatedConnection:
 
     @property
     def _has_undelivered_message(self) -> bool:
-        return self._delivering or bool(self._router.getsockopt(zmq.EVENTS) & zmq.POLLIN)
+        return self._waiting_for_queue or bool(self._router.getsockopt(zmq.EVENTS) & zmq.POLLIN)
 
     def _drain(self) -> None:
         self._closed_by_peer = True

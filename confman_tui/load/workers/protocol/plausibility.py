@@ -26,7 +26,7 @@ from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, WRITE_KINDS, 
 MAX_CLOCK_ERROR_S = 5.0
 """Greatest error of a worker's clock after its correction, in seconds."""
 _MAX_SECONDS_AHEAD = 5
-_SPARE_SECONDS = 60
+_STATS_SLACK_S = 60
 _MAX_RUN_S = 2 * 86_400.0
 _MAX_SEEDED_KEYS = 2 * MAX_ENTRIES
 _MAX_NAMESPACES = 10_000
@@ -105,7 +105,7 @@ class WorkerReportChecker:
             if any(bucket_response_time(taken) != taken for taken in entry["response_times"]):
                 raise Implausible("times that Locust does not count")
             self._locust_seconds.update(entry["num_reqs_per_sec"], entry["num_fail_per_sec"])
-        if len(self._locust_seconds) > lasted_s + _SPARE_SECONDS:
+        if len(self._locust_seconds) > lasted_s + _STATS_SLACK_S:
             raise Implausible("requests of more seconds than have passed")
         self.locust_requests += report["stats_total"]["num_requests"]
 

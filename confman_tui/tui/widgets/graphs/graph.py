@@ -23,7 +23,7 @@ from confman_tui.tui.widgets.graphs.base import PictureWidget, TitlePart
 Build = Callable[[int, int], GraphSpec | None]
 """Returns the graph for a width and a height; None when there is nothing to draw."""
 
-_keys = count(1)
+_graph_numbers = count(1)
 
 
 class GraphWidget(PictureWidget):
@@ -39,7 +39,7 @@ class GraphWidget(PictureWidget):
         self._long_text = long_text
         self._renderer = renderer
         self._empty_text = empty_text
-        self._key = f"graph-{next(_keys)}"
+        self._key = f"graph-{next(_graph_numbers)}"
         self._build: Build | None = None
         self._requested_spec: GraphSpec | None = None
 
@@ -79,8 +79,8 @@ class GraphWidget(PictureWidget):
             self._paint_placeholder(width, height)
         elif spec != self._requested_spec:
             self._requested_spec = spec
-            answer = partial(self.paint, roles=[_with_emphasis(role) for role in spec.roles()], size=self.size)
-            self._renderer.request(self._key, spec, answer)
+            on_drawn = partial(self.paint, roles=[_with_emphasis(role) for role in spec.roles()], size=self.size)
+            self._renderer.request(self._key, spec, on_drawn)
 
     def on_painted(self) -> None:
         """Show the legend along with its graph: separate changes would make Textual compose the screen twice."""

@@ -226,14 +226,14 @@ def _glyph_legend(axis: TimeAxis, history: History) -> list[TitlePart]:
     usual = (NodeState.LEADER, NodeState.FOLLOWER, NodeState.REFUSED)
     ranked = dict.fromkeys((*usual, NodeState.SILENT, *NodeState))
     states = [state for state in ranked if state in seen - {NodeState.UNKNOWN}]
-    words = [f"{LANE_GLYPHS[state]} {STATE_TEXT[state]}" for state in states]
-    words += dict.fromkeys(
+    labels = [f"{LANE_GLYPHS[state]} {STATE_TEXT[state]}" for state in states]
+    labels += dict.fromkeys(
         f"{FAULT_GLYPH} fault" if fault.kind in ALL_FAULTS else f"{FAULT_UNDONE_GLYPH} fault undone"
         for fault in account.faults_between(axis.start, axis.end)
     )
     if history.reads.has_reads:
-        words.insert(len(usual), f"reads: {STALE_GLYPH} stale, × failed")
-    return [(word, "dim") for word in words]
+        labels.insert(len(usual), f"reads: {STALE_GLYPH} stale, × failed")
+    return [(word, "dim") for word in labels]
 
 
 def _parts_that_fit(parts: list[TitlePart], room: int, gap: str = " · ") -> list[TitlePart]:
