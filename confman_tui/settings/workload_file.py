@@ -165,7 +165,8 @@ def _parse_name(text: str) -> str:
     name = values.tidy(text).lower().replace("_", "-")
     if not re.fullmatch(r"[a-z][a-z0-9-]*", name) or len(name) > _MAX_NAME_CHARS:
         raise ValueError(
-            f"{values.quote_input(text)} must be up to {_MAX_NAME_CHARS} letters (a-z), digits and hyphens, a letter first"
+            f"{values.quote_input(text)} must be up to {_MAX_NAME_CHARS} letters (a-z), digits and "
+            "hyphens, a letter first"
         )
     if _is_reserved(name):
         raise ValueError(f"{name} is the name of a built-in scenario or command; choose another")

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import TypeVar
 
-T = TypeVar("Done")
+T = TypeVar("T")
 
 
 async def on_thread(work: Callable[[], T], name: str) -> T:

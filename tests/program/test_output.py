@@ -142,7 +142,7 @@ def test_a_folder_that_is_gone_when_a_run_begins_costs_no_figures(url, tmp_path)
     started = StartedProgram([*arguments, *(word for name in names for word in ("--scenario", name))], tmp_path)
     try:
         started.wait_said("write-1u started")
-        (tmp_path / "results").rename_nodes(tmp_path / "kept")
+        (tmp_path / "results").rename(tmp_path / "kept")
         (tmp_path / "results").write_text("no folder")
         assert started.wait_end() == 12, started.said()
     finally:

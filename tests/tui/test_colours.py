@@ -108,7 +108,7 @@ def hidden_texts(board, box):
             if style is not None and "@mouse.down" in style.meta:
                 continue  # a scrollbar
             if letters and style is not None and style.color is not None and style.bgcolor is not None:
-                ink, ground = (c.downgrade(ColorSystem.STANDARD).role_number for c in (style.color, style.bgcolor))
+                ink, ground = (c.downgrade(ColorSystem.STANDARD).number for c in (style.color, style.bgcolor))
                 if ink == ground:
                     hidden.append(f"{text!r} in {style}")
     return hidden

@@ -33,7 +33,7 @@ from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 from confman_tui.tui.widgets.keybar import KeyBar
 
-T = TypeVar("Done")
+T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)

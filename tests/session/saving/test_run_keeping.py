@@ -83,7 +83,7 @@ async def test_each_repeat_is_saved_and_the_latest_is_published(tmp_path):
         assert one.entries_before is not None
         assert one.entries_before >= 100
         assert one.figures.verdict == "ok"
-        assert one.generator_monitor is not None
+        assert one.watch is not None
         assert one.generator_monitor.polls is not None
         run = store.find(one.id)
         for kind in FILES:
