@@ -154,7 +154,7 @@ def _cause(election: Election) -> str:
 
 def _violations(verdict: Verdict, *ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator[HeadlineMetric]:
     for finding in findings_of(*ended):
-        first = finding.brief == verdict.why
+        first = bool(finding.brief) and finding.brief == verdict.why
         if finding.check == READS and (reads := unexplained_reads(*ended)) is not None:
             if reads.promised is not None or not first:
                 yield HeadlineMetric.with_detail(

@@ -305,7 +305,7 @@ def test_faults_from_many_threads_and_a_stop_among_them():
 @pytest.mark.heavy
 def test_nodes_run_the_copy_of_the_package_that_started_them(tmp_path):
     """From a checkout that is not installed, in its own folder."""
-    shutil.copytree(Path(data_folder.__file__).parent.parent, tmp_path / "confman_tui")
+    shutil.copytree(Path(data_folder.__file__).parents[2], tmp_path / "confman_tui")
     node = tmp_path / "confman_tui" / "demo" / "node.py"
     node.write_text(
         node.read_text().replace("def main() -> None:\n", "def main() -> None:\n    raise SystemExit('copy')\n")

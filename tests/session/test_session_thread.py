@@ -274,13 +274,13 @@ def test_leaving_at_once_does_not_wait_for_a_search_of_processes(home, server, m
     session, events = session_of(home, *of(server), "--allow-faults")
     searching, go_on = threading.Event(), threading.Event()
 
-    def search(self, node, kind):
+    def search(self, node, kind, peer):
         searching.set()
         go_on.wait(DEADLINE_S)
         return "pid 1"
 
-    monkeypatch.setattr("confman_tui.faults.external_nodes.UsersNodes.describe", search)
-    monkeypatch.setattr("confman_tui.faults.injector.FaultInjector._check", lambda self, kind, node: None)
+    monkeypatch.setattr("confman_tui.faults.external_nodes.ExternalNodes.describe", search)
+    monkeypatch.setattr("confman_tui.faults.injector.FaultInjector._check", lambda self, kind, node, peer: None)
     session.start(events.put)
     try:
         until(events, phase(Phase.IDLE))

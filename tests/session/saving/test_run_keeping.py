@@ -84,7 +84,7 @@ async def test_each_repeat_is_saved_and_the_latest_is_published(tmp_path):
         assert one.entries_before >= 100
         assert one.figures.verdict == "ok"
         assert one.watch is not None
-        assert one.generator_monitor.polls is not None
+        assert one.watch.polls is not None
         run = store.find(one.id)
         for kind in FILES:
             assert run.path(kind).stat().st_size > 0, kind
@@ -197,7 +197,7 @@ async def test_a_disk_that_fills_up_in_the_middle_costs_the_run_nothing_else(tmp
             (second,) = [
                 path for path in (tmp_path / "results" / RUNS).iterdir() if path.is_dir() and path.name != earlier.id
             ]
-            second.rename_nodes(tmp_path / "away")
+            second.rename(tmp_path / "away")
             second.write_text("no folder")
 
         recorded.when(lambda event: isinstance(event, SampleRecorded), take_away)
