@@ -1,63 +1,67 @@
-"""This version against another, in turn: the headless sides of `observer_effect` and of `watch_cost`.
+"""The five default scenarios with this version and with another, in alternating headless runs.
 
-python -m tests.benchmarks.other_version PYTHON [--repeat 8] [--seconds 3]
+python -m tests.benchmarks.other_version PYTHON [--repeat 6] [--seconds 3]
 
-The clusters are the demo cluster and, if there is one on the PATH, etcd.
+The clusters are the demo cluster, and etcd and Consul where they are on the PATH.
 """
 
 import argparse
-import os
+import json
 import shutil
 import statistics
+import subprocess
 import sys
 import tempfile
-from functools import partial
-from pathlib import Path
-from unittest.mock import patch
+from contextlib import contextmanager
 
-from tests.benchmarks import observer_effect, watch_sides
 from tests.benchmarks.cluster_under_test import cluster_under_test
-from tests.support.confman_server import Server
+from tests.support.consul import PROMETHEUS, consul_cluster
+
+BOUND = 0.98
 
 
-def on_server(delay_ms, seconds):
-    with Server(delay_ms) as server, tempfile.TemporaryDirectory() as folder:
-        figures = observer_effect.headless(server, seconds, Path(folder))
-    return figures.rps, figures.p99_us
+@contextmanager
+def nodes_of(system):
+    if system == "consul":
+        with consul_cluster(config={**PROMETHEUS, "performance": {"raft_multiplier": 3}}) as cluster:
+            yield cluster.urls
+    else:
+        with cluster_under_test([], system) as cluster:
+            yield cluster.nodes
 
 
-def on_cluster(cluster, scenario, seconds):
-    figures = watch_sides.run_side("headless", cluster, scenario, watch_sides.Length(seconds, 1))
-    return figures.rps, figures.p99_ms
+def scenarios_of(python, nodes, seconds):
+    # -P: each Python is to import its own version, not that of the working folder.
+    line = f"-P -m confman_tui --headless --json --duration {seconds} --nodes {','.join(nodes)}"
+    with tempfile.TemporaryDirectory() as folder:
+        done = subprocess.run([python, *line.split()], cwd=folder, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    return {scenario["name"]: scenario for scenario in json.loads(done.stdout)["scenarios"]}
 
 
-def compare(name, measure, other, repeat):
-    found = {sys.executable: [], other: []}
-    for number in range(repeat):
-        for python in list(found)[:: -1 if number % 2 else 1]:
-            with patch.object(sys, "executable", python), patch.object(watch_sides, "ROOT", os.devnull):
-                found[python].append(measure())
-    for place, figure in enumerate(("requests/s", "p99")):
-        ratios = [ours[place] / theirs[place] for ours, theirs in zip(*found.values(), strict=True)]
-        print(f"{name}: {figure} {statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})", flush=True)
+def compare(system, given):
+    runs, reached = {sys.executable: [], given.python: []}, True
+    with nodes_of(system) as nodes:
+        for number in range(given.repeat):
+            for python in list(runs)[:: -1 if number % 2 else 1]:
+                runs[python].append(scenarios_of(python, nodes, given.seconds))
+    for name in runs[sys.executable][0]:
+        ratios = [ours[name]["rps"] / theirs[name]["rps"] for ours, theirs in zip(*runs.values(), strict=True)]
+        ratio, failed = statistics.median(ratios), sum(ours[name]["failures"] for ours in runs[sys.executable])
+        print(f"{name} on {system}: {ratio:.2f} ({min(ratios):.2f} to {max(ratios):.2f}), {failed} failed", flush=True)
+        reached &= ratio >= BOUND and not failed
+    return reached
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("python", help="of an environment that has the other version")
-    parser.add_argument("--repeat", type=int, default=8)
+    parser.add_argument("--repeat", type=int, default=6)
     parser.add_argument("--seconds", type=int, default=3)
     given = parser.parse_args()
-    # Each Python is to import its own version: not that of the working folder, nor of `ROOT`.
-    os.environ["PYTHONSAFEPATH"] = "1"
-    for delay_ms in (0, 6):
-        compare(f"server of {delay_ms} ms", partial(on_server, delay_ms, given.seconds), given.python, given.repeat)
-    for system in ("confman", "etcd") if shutil.which("etcd") else ("confman",):
-        with cluster_under_test([], system) as cluster:
-            for scenario in ("read-10u", "write-10u"):
-                measure = partial(on_cluster, cluster, scenario, given.seconds)
-                compare(f"{scenario} on {system}", measure, given.python, given.repeat)
+    reached = [compare(system, given) for system in ("confman", *filter(shutil.which, ("etcd", "consul")))]
+    return 0 if all(reached) else 1
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

@@ -76,8 +76,9 @@ def test_another_engine_is_refused(vault, tmp_path):
 
 
 def test_a_pause_drill_sees_the_election_without_a_term(vault, tmp_path):
+    """Two users, because ten make Vault so slow on a busy machine that the downtime can only be guessed."""
     before = vault.leader().url
-    drill = document(vault, tmp_path, "drill --fault pause --rounds 1 --allow-faults --yes")
+    drill = document(vault, tmp_path, "drill --fault pause --rounds 1 --users 2 --allow-faults --yes")
     (round_,) = drill["rounds"]
     assert round_["new_leader"] == vault.leader().url != before
     assert round_["term_after"] is None
