@@ -45,7 +45,7 @@ if TYPE_CHECKING:
     from confman_tui.demo.processes.supervisor import DemoCluster
 
 _THREADS, _THREADS_OF_CHILD = 16, 3
-"""Threads and processes of a session, and of each worker or demo node."""
+"""How many threads and processes a session needs, and how many each worker or demo node adds."""
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -90,7 +90,7 @@ def main(argv: Sequence[str] | None = None) -> int:
 
 
 def make_demo(settings: Settings) -> DemoCluster | EtcdCluster:
-    """Create the demo cluster without starting it; raises UsageError. Only this function imports it, on demand."""
+    """Create the demo cluster without starting it; raises UsageError. The demo's modules are imported only here."""
     ports: Sequence[int] | Literal["auto"] | None = "auto" if settings.demo_ports == () else settings.demo_ports
     common = (settings.demo_nodes, ports, settings.demo_election_timeout_ms, settings.demo_data)
     heartbeat_ms, rtt_ms = settings.demo_heartbeat_ms, settings.demo_rtt_ms

@@ -91,7 +91,6 @@ class Printer:
         self._printed_at: dict[str, float] = {}
         self._running: ScenarioStarted | None = None
         self._elections: set[float] = set()
-        """Origins of the elections that already have a line."""
 
     def say(self, text: str) -> None:
         """Print one line. A closed stream (terminal closed, pipe without a reader) is ignored."""

@@ -33,7 +33,7 @@ class Request:
     """Sent as the body, with its content type."""
     headers: Mapping[str, str] = field(default_factory=dict)
     cached: bool = False
-    """In `Plugin.status`: reuse the node's successful response until the node fails a poll."""
+    """For requests in `Plugin.status`: whether to reuse the node's successful response until the node fails a poll."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,9 +63,9 @@ class NodeStatus:
     leader: str | int | None = None
     """The leader's ID or address; None or empty if the node knows no leader."""
     id: str | int | None = None
-    """What ``leader`` would be if this node led."""
+    """This node's own ID or address, in the same form as ``leader``."""
     is_leader: bool | None = None
-    """Required without ``id``."""
+    """Whether this node is the leader. Required if ``id`` is not given."""
     term: int | None = None
     commit_index: int | None = None
     applied_index: int | None = None
@@ -87,7 +87,8 @@ class Member:
 
 
 class Outcome(Enum):
-    """What a response means. A write that appears after one of `MISSING` to `REJECTED` fails the run as a phantom."""
+    """What a response means. Every outcome except `OK` and `UNAVAILABLE` says that a write was not applied; if such a
+    write is found on the cluster later, the run fails."""
 
     OK = auto()
     MISSING = auto()
@@ -114,9 +115,9 @@ class Plugin(ABC):
     """An HTTP key-value store on Raft. Keys look like ``bench-small-000/key-1f3a``; values are ASCII text."""
 
     name = ""
-    """In messages and results; by default the class's name."""
+    """The system's name in messages and results; by default the class's name."""
     ports: Sequence[int] = ()
-    """Used on this host if ``--nodes`` is not given."""
+    """The nodes' default ports, used on this host if ``--nodes`` is not given."""
     options: Mapping[str, str] = {}
     """The keys that ``--system-option`` takes, with their defaults. An instance has the user's values."""
     election_timeout_s = 5.0
@@ -129,7 +130,8 @@ class Plugin(ABC):
     """False if a node that is cut off still serves `get`, which then is no evidence that the node works."""
     metrics_path = ""
     metrics: Mapping[str, str] = {}
-    """Prometheus series by what they measure, such as ``flushes``."""
+    """The name of the Prometheus series for each quantity that the program shows, keyed by names such as
+    ``flushes``."""
 
     @abstractmethod
     def status(self) -> Steps[NodeStatus]:
@@ -163,7 +165,8 @@ class Plugin(ABC):
         return getattr(type(self), method) is not getattr(Plugin, method)
 
     def setup(self, writing: bool) -> Steps[Mapping[str, str] | None]:
-        """Prepare once after connecting, and return any options that were detected."""
+        """Prepare the cluster once after connecting, and return any options that were detected. ``writing`` is False
+        for commands that only monitor the cluster."""
         raise NotImplementedError
 
     def keys(self, prefix: str) -> Steps[Sequence[str]]:
@@ -183,7 +186,8 @@ class Plugin(ABC):
         raise NotImplementedError
 
     def swap(self, key: str, revision: int, value: str) -> Request:
-        """Write only if the key has this revision; 0: only if the key does not exist. Needs `revision`."""
+        """Build a compare-and-swap: write only if the key has this revision (0: only if it does not exist). The plug-in
+        must also implement `revision`."""
         raise NotImplementedError
 
     def revision(self, response: Response) -> int | None:

@@ -45,7 +45,8 @@ class CommandRunner:
         self._demo: ProcessCluster | None = None
 
     def run(self, request: CommandRequest) -> CommandReply:
-        """Raises ConfmanTuiError for bad flags, and if the demo cluster does not start."""
+        """Run one command and return its reply. Raises ConfmanTuiError for bad flags, or if the demo cluster does not
+        start."""
         os.chdir(request.working_directory)
         if request.command in (CONNECT, DEMO):
             return self._open(request)
@@ -136,7 +137,7 @@ class _RunningDemo:
         return getattr(self._demo, name)
 
     def wait_ready(self, deadline_s: float) -> bool:
-        """Return at once: a node that an earlier run left down is for the session to report."""
+        """Return True at once; if an earlier run left a node down, the session reports that itself."""
         return True
 
     def stop(self, timeout_s: float = 0.0) -> None:

@@ -9,7 +9,7 @@ import msgspec
 from confman_tui.core.errors import EXIT_OK
 
 CONNECT = "connect"
-"""The first command for the user's own cluster; that for a demo cluster is ``demo``."""
+"""The name of the command that opens the user's own cluster. A demo cluster is opened with ``demo`` instead."""
 
 FlagValues = dict[str, bool | str | list[str]]
 """Values by the flag's name without its leading dashes."""
@@ -29,7 +29,8 @@ class CommandReply(msgspec.Struct):
     """Why the command has no result; empty if it has one."""
     summary: str = ""
     document: dict[str, Any] = {}
+    """What the command would print with ``--json``."""
     runs: list[dict[str, Any]] = []
-    """The scenario document of each run, also of a drill's load and of each trial."""
+    """The JSON result of each run, including the load of a drill and each trial of a capacity search."""
     log: list[str] = []
     nodes: list[str] = []

@@ -31,8 +31,9 @@ class LeaderChange:
     write_downtime_s: float | None
     """None if it could not be measured."""
     uncertainty_s: float | None
-    """The ± of the write downtime."""
+    """The measurement error of the write downtime: the true value lies within plus or minus this."""
     client_stall_s: float | None
+    """The longest time that a client was blocked by the election; None if unknown."""
 
 
 @dataclass(frozen=True, slots=True)

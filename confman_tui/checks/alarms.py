@@ -10,8 +10,7 @@ CHECK = "alarms"
 
 
 def alarms_finding(health: HealthRecord) -> Finding | None:
-    """Return a warning if an alarm blocked writes. Like failed requests, an alarm fails a run only through a
-    threshold."""
+    """Return a warning if an alarm blocked writes, or None. An alarm by itself never fails a run."""
     seen = [one.finding for one in health.seen]
     alarms = [one for one in seen if one.kind is Problem.ALARM and one.severity is Severity.CRITICAL]
     if not alarms:

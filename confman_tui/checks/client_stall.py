@@ -1,4 +1,5 @@
-"""Client stall: the longest that one user went without a success. By itself it only warns: its limit is a threshold."""
+"""Checks the client stall: the longest time that a load user went without a successful request. It only warns; a run
+fails on it only if the user has set a threshold."""
 
 from __future__ import annotations
 

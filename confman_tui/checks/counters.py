@@ -36,6 +36,7 @@ _OUTCOME_TEXT = {
 
 
 def counter_text(value: int, filler: str) -> str:
+    """Return a counter's stored value: the count in ten digits, padded with ``filler``."""
     return f"{value:0{_DIGITS}d}{filler[_DIGITS:]}"
 
 

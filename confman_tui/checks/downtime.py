@@ -1,4 +1,4 @@
-"""The finding on write downtime. Limits on it are thresholds, so by itself it only warns."""
+"""The finding on write downtime. It only warns; a run fails on downtime only if the user has set a threshold."""
 
 from __future__ import annotations
 

@@ -59,10 +59,11 @@ class _Lease:
 
 
 class LeaseAudit:
-    """Follows the leases of a run, one operation at a time: live, and again over the saved history."""
+    """Tracks the grants, renewals and losses of a run's leases, during the run or from its saved history."""
 
     def __init__(self) -> None:
         self.expected = self.granted = self.failed = self.ttl_s = 0
+        """The number of failed renewals."""
         self.longest_gap_s = 0.0
         """The longest time between two acknowledged renewals of one lease."""
         self.latencies = Counter[int]()

@@ -14,7 +14,7 @@ from confman_tui.history.register import apply, register_history
 
 CHECK = "linearizability"
 _STEPS_PER_OPERATION = 10
-"""Each register's allowance beyond the shared `MAX_STEPS`, so that a hard register hides no violation in another."""
+"""Extra search steps per operation for each register, so that one hard register can't starve the others."""
 
 
 def check_linearizable(parsed: ParsedHistory) -> Finding:

@@ -40,7 +40,9 @@ class HistoryRecorder:
         self._queue: deque[Operation] = deque()
         self._lock = RLock()
         self.started = self.stream.started
+        """Call this with the time when a write starts."""
         self.ended = self._queue.append
+        """Call this with each finished operation."""
 
     @property
     def log(self) -> OperationLog:

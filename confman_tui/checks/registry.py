@@ -18,7 +18,7 @@ CHECKS: tuple[Check, ...] = (
     check_watches,
     check_leases,
 )
-"""Durability and reads are not listed: their results have JSON objects of their own (see `results.findings`)."""
+"""The durability and reads checks run separately, because they return more than a `Finding`."""
 
 
 def run_checks(history: RunHistory) -> list[Finding]:

@@ -18,6 +18,6 @@ class RunHistory:
     ended: float = 0.0
     """Start and end of the load, warm-up included, in seconds since the epoch."""
     system: str = ""
-    """``confman``, ``etcd`` or ``consul``: they promise different things."""
+    """The system under test (``confman``, ``etcd`` or ``consul``), which decides what guarantees are checked."""
     leaders_lost: Sequence[tuple[float, str]] = ()
     """When each election began, and the old leader."""

@@ -28,7 +28,6 @@ class StalledWriteCounter:
         """``slow`` holds the latest writes that took longer than `STALL_THRESHOLD_S`, whatever their outcome."""
         self._slow = slow
         self._waiting: dict[float, Election] = {}
-        """The latest elections, by origin."""
         self.load_ended = False
         """Set when no write is in flight any more: nothing is left to wait for."""
 

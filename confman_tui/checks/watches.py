@@ -29,7 +29,7 @@ _VIOLATIONS = {
 
 
 class WatchTimes:
-    """Measures event latencies and silences, one operation at a time: live, and again over the saved history."""
+    """Measures watch event latencies and the gaps between events, during a run or from its saved history."""
 
     def __init__(self) -> None:
         self.latencies: defaultdict[str, Counter[int]] = defaultdict(Counter)
@@ -89,7 +89,6 @@ class _DeliveryAudit:
         self.examples: list[tuple[Operation, str]] = []
         self._values: dict[int, int] = {}
         self._acknowledged: dict[int, int] = {}
-        """The revision of each number whose write was acknowledged."""
         self._positions: dict[int, _Position] = {}
         for operation in history.log.of(*WATCH_KINDS):
             self._collect_change(operation)

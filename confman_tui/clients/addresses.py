@@ -125,7 +125,8 @@ def parse_nodes(text: str) -> tuple[str, ...]:
 
 
 def default_nodes(endpoint: str) -> tuple[str, ...]:
-    """Return the endpoint's host with all default ports of the system that its port implies, or raise UsageError."""
+    """Return one URL on the endpoint's host for each default port of the system that uses the endpoint's port. Raise
+    UsageError if no system uses that port by default."""
     endpoint = parse_node(endpoint)
     base = endpoint.rpartition(":")[0]
     for system in SYSTEMS.values():

@@ -11,17 +11,18 @@ KB: Final = 1024
 MB: Final = 1024 * KB
 
 MAX_ERROR_BYTES: Final = 64 * KB
-"""For a response without a value. An error has some 300 bytes, as have a key's other fields."""
+"""Size limit of a response without a value. An error has about 300 bytes, and so has a key's metadata."""
 MAX_HEALTH_BYTES: Final = MB
-"""A readiness response has some 150 bytes."""
+"""Size limit of a status or member list response. A readiness response has about 150 bytes."""
 MAX_METRICS_BYTES: Final = MB
-"""A node's metrics have 12 to 45 KB."""
+"""Size limit of a metrics response. A node's metrics have 12 to 45 KB."""
 MAX_STREAMED_LIST_BYTES: Final = 1024 * MB
-"""Room for 16,000 of the largest values in a list."""
+"""Size limit of a streamed list, which leaves room for 16,000 of the largest values."""
 MAX_BUFFERED_BYTES: Final = 32 * MB
-"""For a list that is held in memory, such as namespaces or claims."""
+"""Size limit of a list that is held in memory, such as the list of namespaces."""
 MAX_BUFFERED_ITEMS: Final = 100_000
-"""Items need their own limit: ``{"path":""}`` has twelve bytes in transit and a hundred in memory."""
+"""Item limit of a list in memory. The size limit is not enough: ``{"path":""}`` has twelve bytes in transit and a
+hundred in memory."""
 
 MIN_BYTES_PER_S: Final = 4 * MB
 """A response times out after the request timeout plus the time that its size needs at this rate."""

@@ -125,10 +125,11 @@ class ClusterClient:
 
     @property
     def account(self) -> Account | None:
-        """The account with its latest token, so that a login need not be part of what is measured."""
+        """The login account with its latest token. Other clients can reuse the token, so that no login is measured."""
         return self._exchange.credentials.account
 
     def set_aliases(self, others: Mapping[str, str]) -> None:
+        """Set the map from the nodes' other names to their configured URLs, for redirects."""
         self._exchange.aliases = others
 
     async def aclose(self) -> None:
@@ -205,7 +206,8 @@ class ClusterClient:
     async def get_entry(
         self, node: str, namespace: str, key: str, value_bytes: int = MAX_PAYLOAD, *, local: bool = False
     ) -> Entry | None:
-        """Read a key; None if it is missing. ``value_bytes`` limits the value; for ``local`` see `each_entry`."""
+        """Read a key, or return None if it is missing. ``value_bytes`` is the largest expected value size. With
+        ``local``, a follower must serve its own data, however stale."""
         read = self.system.read(namespace, key, consistency=self._consistency)
         if local and isinstance(self.system, ForwardsReads):
             read = self.system.local_read(namespace, key)
@@ -236,6 +238,7 @@ class ClusterClient:
                 self._max_batch = min(self._max_batch, len(some) // 2)
 
     def batch_size(self, value_bytes: int) -> int:
+        """Return how many entries with values of this size fit into one write request."""
         return max(1, min(BATCH_ENTRIES, BATCH_BYTES // value_bytes)) if self.system.batch(()) else 1
 
     def _prepare_put(self, namespace: str, key: str, value: str) -> tuple[Request, Callable[[bytes], bool]]:
@@ -249,7 +252,8 @@ class ClusterClient:
         return response.outcome.meaning is not Meaning.MISSING
 
     async def count_entries(self, node: str, beginning: str = "") -> int:
-        """Count the keys of all namespaces whose name starts with ``beginning``, except this program's leases."""
+        """Count the keys in all namespaces whose name starts with ``beginning``, except the keys that record which
+        session uses a namespace."""
         count = 0
         async with aclosing(
             self._stream_list(node, self.system.count(beginning, CLAIM_NAMESPACES), bounds.MAX_STREAMED_LIST_BYTES)
@@ -348,7 +352,8 @@ class ClusterClient:
     async def invoke(
         self, node: str, request: Request, limit: int | None = None, *, bulk: bool = False
     ) -> NodeResponse:
-        """Send any request and return the response, whatever its status. See `RequestSender.send`."""
+        """Send any request and return the response, whatever its status. ``limit`` is the largest allowed response in
+        bytes. A ``bulk`` request does not count towards the ``concurrency`` limit."""
         if limit is None:
             limit = bounds.entry_bytes(len(request.body or b""))
         try:

@@ -34,7 +34,8 @@ class RedirectedAgainError(NoLeaderError):
 
 
 class RedirectedAwayError(ClusterError):
-    """A redirect that is not followed: to none of the configured nodes, or one that would change the request."""
+    """A redirect is not followed, because its target is not a configured node or it would change the request's
+    method."""
 
 
 class UnreachableError(ClusterError):

@@ -34,10 +34,11 @@ class OpenResponse:
     node: str
     response: httpx.Response
     redirected: bool
+    """Whether the request followed a redirect to reach this node."""
     body: bytes | None = None
-    """Already read, unless the status is 200."""
+    """The body if it was already read, which is the case unless the status is 200."""
     outcome: Outcome | None = None
-    """Set if this is the response to a failed login instead."""
+    """The outcome of the failed login, if this response is the login's and not the request's; otherwise None."""
 
 
 def compression_of(headers: Mapping[str, str]) -> str:
@@ -108,8 +109,8 @@ class RequestSender:
     async def stream(
         self, node: str, request: Request, limit: int
     ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes]]]:
-        """Open a response and its body's blocks, using one ``concurrency`` slot. Unless 200, use
-        `read_error_response`."""
+        """Open a response and an iterator over its body's blocks, counting as one concurrent request. If the status is
+        not 200, read the body with `read_error_response` instead."""
         async with self._slots:
             async with asyncio.timeout(self._connect_s + self._timeout_s):
                 opened = await self._open(node, request, bounds.MAX_ERROR_BYTES)
@@ -123,7 +124,8 @@ class RequestSender:
     async def stream_lines(
         self, node: str, request: Request, limit: int
     ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes]]]:
-        """Open an endless response and its lines (``limit`` bytes each), on a new connection with no read deadline."""
+        """Open an endless response and an iterator over its lines, each of at most ``limit`` bytes. It uses a new
+        connection without a read deadline."""
         tls = self._tls
         transport = transport_for(GRPC, tls) if self._grpc else httpx.AsyncHTTPTransport(verify=tls, trust_env=False)
         async with transport:
@@ -145,7 +147,8 @@ class RequestSender:
     async def _open(
         self, node: str, request: Request, limit: int, transport: httpx.AsyncBaseTransport | None = None
     ) -> OpenResponse:
-        """Send a request, repeating it as the policy says. ``limit`` bounds the body of any response but a 200."""
+        """Send a request, and resend it after a redirect or a login. ``limit`` bounds the body of any response but a
+        200."""
         call = RequestPolicy(
             node, self.credentials, lambda location, at: target_of(location, at, self.nodes, self.aliases)
         )
@@ -169,7 +172,8 @@ class RequestSender:
                         return OpenResponse(node, httpx.Response(status), call.redirected, body, outcome)
 
     async def renew_headers(self, refused: Mapping[str, str], node: str, meaning: Meaning) -> Mapping[str, str]:
-        """Return the headers to use after a poll's headers were ``refused``, logging in first if that can help."""
+        """Return the headers to use after ``node`` rejected a request with the headers ``refused``. Log in first if
+        that can help."""
         if self.credentials.needs_login(refused, meaning):
             async with asyncio.timeout(self._connect_s + self._timeout_s):
                 await self._log_in(node, refused)

@@ -26,7 +26,7 @@ class WrittenKeys:
     def __init__(self) -> None:
         self.by_namespace = defaultdict[str, set[str]](set)
         self.flush: Callable[[], object] = lambda: None
-        """Passes the operations that are still queued to `add_all`."""
+        """A callback that passes the load's writes that are still queued to `add_all`."""
 
     def add_all(self, writes: Iterable[Operation | Entry]) -> None:
         for write in writes:

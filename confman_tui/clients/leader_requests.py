@@ -93,7 +93,8 @@ class LeaderRequests:
             task.cancel()
 
     def _is_leader_lost(self, leader: str) -> bool:
-        """Return whether another node leads, or none does and time is up: a slow leader may still respond."""
+        """Return whether to abandon a request to ``leader``: another node leads, or none does and the work was stopped
+        or has stalled. Until then, a slow leader may still respond."""
         current = self._leader_of()
         if current == leader:
             return False

@@ -21,7 +21,6 @@ MAX_FRAMING_BYTES: Final = MAX_ERROR_BYTES
 """Limit on everything but the body: headers, interim responses, chunk sizes, trailers."""
 
 Origin = tuple[str, str, int]
-"""Scheme, host and port."""
 _P = TypeVar("_P", bound=asyncio.Protocol)
 
 

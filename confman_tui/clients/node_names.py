@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from confman_tui.clients.addresses import host_of, port_of
 
 MAX_ALIASES = 64
-"""A node that restarts in a container network may bring a new alias each time."""
+"""Limit on the remembered aliases: a node that restarts in a container network may bring a new one each time."""
 
 
 def short_names(nodes: Iterable[str]) -> dict[str, str]:
@@ -54,6 +54,7 @@ class NodeNames:
 
     @property
     def has_swapped_addresses(self) -> bool:
+        """Whether a node calls itself by the configured address of another node."""
         return not self._nodes.isdisjoint(self.aliases)
 
     def learn(self, name: str, node: str, *, sure: bool = False) -> None:

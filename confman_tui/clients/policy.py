@@ -68,6 +68,7 @@ class Credentials:
         self.headers: Mapping[str, str] = self.system.headers(api_key if self.system.facts.takes_key else token)
         """Sent with every request. Each login replaces the object."""
         self.anonymous: Mapping[str, str] = self.system.headers("")
+        """The headers of a request without any API key or token."""
         self._clock = clock
         self._last_login = -inf
         self._refusal: LoginRefusal | None = None
@@ -75,7 +76,8 @@ class Credentials:
         self._backoff_s = FIRST_BACKOFF_S
 
     def needs_login(self, sent: Mapping[str, str], meaning: Meaning) -> bool:
-        """Return whether a new token can help a request ``sent`` with these headers. A token adds no permissions."""
+        """Return whether logging in can help a rejected request that had the headers ``sent``. If a permission is
+        missing, it helps only if the request had no token."""
         return self.account is not None and (
             meaning is Meaning.LOGIN or (meaning is Meaning.FORBIDDEN and sent == self.anonymous)
         )
@@ -105,6 +107,7 @@ class Credentials:
         return None
 
     def back_off(self, status: int, body: bytes, outcome: Outcome) -> LoginRefusal:
+        """Record a failed login, and postpone the next one."""
         at = self._clock()
         self._refusal = LoginRefusal(status, body, outcome._replace(not_done=True))
         if outcome.meaning in _TRANSIENT:

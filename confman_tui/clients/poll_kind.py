@@ -7,6 +7,7 @@ class PollKind(StrEnum):
     """How one poll of a node's status ended."""
 
     ANSWER = "answer"
+    """The node responded with a valid status."""
     REFUSED = "refused"
     RESET = "reset"
     """The connection was closed or reset before the response was complete, or a proxy can't reach the node."""
@@ -14,7 +15,7 @@ class PollKind(StrEnum):
     NOT_CONFMAN = "not_confman"
     """A response that does not come from the expected system, whichever that is."""
     WRONG = "wrong"
-    """The system's format with impossible values (a negative term, an unknown role)."""
+    """The response has the system's format, but impossible values (a negative term, an unknown role)."""
     UNTRUSTED = "untrusted"
     """The node's certificate is not accepted (TLS): no request and no key was sent."""
     ERROR = "error"

@@ -26,7 +26,7 @@ _MAX_DISPLAY_CHARS = 80
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+.-]*:")
 _CONTROL = re.compile(r"[\x00-\x1f\x7f]")
 _LOOPBACKS: Final = ("localhost", "127.0.0.1", "[::1]")
-"""Names of the same interface, of which a node and the user may use different ones."""
+"""Host names of the loopback interface. A node and the user may use different ones for the same address."""
 
 
 def target_of(

@@ -34,8 +34,6 @@ _ERRORS: dict[Meaning, tuple[type[ClusterError], str]] = {
 
 @dataclass(frozen=True, slots=True)
 class NodeResponse:
-    """A node's response with its complete body."""
-
     node: str
     status: int
     body: bytes

@@ -30,8 +30,6 @@ _OTHER_HOST = frozenset({62, 64})
 
 @dataclass(frozen=True, slots=True)
 class TlsOptions:
-    """Which certificates are accepted."""
-
     ca_file: str | None = None
     """Absolute path of a PEM file with the only CAs to trust; None: those of this machine."""
     insecure: bool = False

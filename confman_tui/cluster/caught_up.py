@@ -16,7 +16,7 @@ GIVE_UP_AFTER_DOWN_S = 5.0
 
 
 def why_behind(view: ClusterView, node: NodeView) -> str:
-    """Return why a node has not caught up, as text that a duration can follow; empty if it has."""
+    """Return why a node has not caught up, such as ``not ready``; empty if it has caught up."""
     if node.state in NO_RESPONSE_STATES or node.state is NodeState.NOT_READY:
         return STATE_TEXT[node.state]
     if not node.ready:
@@ -38,7 +38,7 @@ def why_behind(view: ClusterView, node: NodeView) -> str:
 
 @dataclass(frozen=True, slots=True)
 class LaggingNode:
-    """A node that has not caught up, with the reason and the time since when."""
+    """A node that has not caught up, with the reason (``why``) and the time at which it fell behind (``since``)."""
 
     node: str
     why: str

@@ -15,9 +15,9 @@ from confman_tui.systems.interface import Status
 from confman_tui.systems.members import ListsMembers, MemberList
 
 TIMEOUT_S = 2.0
-"""Per endpoint. An endpoint that responds later is checked by its polls."""
+"""The timeout for each endpoint. An endpoint that responds later is verified when it is polled."""
 _BALANCER_PROBES = 5
-"""Concurrent status requests, and so connections, that show whether different members respond at one endpoint."""
+"""How many status requests are sent at once to find out whether an endpoint is a load balancer."""
 
 
 class MixedClustersError(UsageError):

@@ -16,7 +16,7 @@ class Fault:
     kind: FaultKind
     node: str
     at: float
-    """When the signal was sent, the link cut, or the command started; in `FaultCaused`, when its effect was seen."""
+    """When the fault was injected. In a `FaultCaused` event, it is when the fault's effect was seen."""
     by: str = "you"
     """Who requested it: ``you`` (a key), ``drill``, ``schedule`` (``--faults``), ``exit``."""
     amount: float | None = None
@@ -40,17 +40,17 @@ class WriteWindow:
     end: float | None
     """The first acknowledgement after the window; None while it lasts."""
     uncertainty_s: float
-    """Half the range between the lower and upper bound of `seconds`; see `outage_bounds`."""
+    """The margin of error (±) of `seconds`."""
     intended: int = 0
     """Writes started within the window."""
     longest_wait_s: float = 0.0
     """The longest wait of a write that finally succeeded."""
     likely_s: float | None = None
-    """The middle between the lower and upper bound of the downtime."""
+    """The best estimate of the downtime: the midpoint of its lower and upper bound."""
     from_poll: bool = False
     """Set if there was no attempt to write before: ``start`` is then the last poll that showed a working leader."""
     stood_still_s: float = 0.0
-    """A lower bound on how long this program itself was stopped or without a core within the window."""
+    """A lower bound on how long this program itself was suspended or starved of CPU in this period."""
 
     @property
     def seconds(self) -> float | None:
@@ -92,7 +92,7 @@ class Election:
     rounds: int
     """Number of terms used: term_after minus term_before."""
     lost_s: float | None
-    """Until the old leader was lost: when the first poll was sent that showed it."""
+    """Seconds until the first poll was sent that showed the old leader to be lost."""
     term_s: float | None
     """Until the first higher term was seen."""
     claim_s: float | None
@@ -109,8 +109,9 @@ class Election:
     """The uncertainty of the steps that were seen by polling."""
     write_uncertainty_s: float
     detected_s: float | None = None
-    """Until a poll's response or timeout revealed the loss that `lost_s` dates."""
+    """Seconds until that poll's response or timeout told this program of the loss."""
     intended_writes: int = 0
+    """The number of writes started during the write downtime."""
     longest_wait_s: float = 0.0
     reads_ok: int = 0
     """Reads served between origin and the first acknowledged write."""
@@ -118,7 +119,7 @@ class Election:
     recover90_s: float | None = None
     """Until throughput was back at 90 % of what it was before, in seconds from the origin."""
     writes_missed: float | None = None
-    """The shortfall of writes from the origin to `recover90_s`, compared with the rate before."""
+    """How many fewer writes succeeded until `recover90_s` than at the rate before the election."""
     writes_from_poll: bool = False
     """Whether the downtime counts from the last poll of a working leader, for lack of write attempts."""
     stuck_writes: int = 0
@@ -134,7 +135,7 @@ class Election:
     """Whether the old leader handed over, whoever caused that."""
     client_stall_s: float | None = None
     stalled_users: int = 0
-    """See `confman_tui.checks.client_stall`."""
+    """The number of load users whose requests stalled, for up to ``client_stall_s`` seconds."""
 
     @property
     def stalled(self) -> bool:

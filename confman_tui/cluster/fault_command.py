@@ -10,12 +10,13 @@ class FaultCommand:
     """A running or finished fault command. Its fields are filled in as they become known."""
 
     line: str
-    """For display, without secrets."""
+    """The command line for display, without secrets."""
     returned: float | None = None
+    """When the command exited; None while it runs."""
     seen: float | None = None
     """When its effect was first seen."""
     problem: str = ""
-    """The failure, as text that follows "the command"; empty if there is none so far."""
+    """What went wrong, worded to complete the sentence "the command …"; empty if nothing has."""
 
     @property
     def failed(self) -> bool:

@@ -28,7 +28,7 @@ _FIRST_HEARTBEATS_S = 0.5
 _TERM_RESET_AFTER_S = 1.0
 """How long a majority (but not all nodes) must report lower terms before terms count as reset."""
 ELECTED_S = 3.0
-"""A node that has followed a leader for longer than this is not that leader: an elected node serves sooner."""
+"""An elected node serves within this time, so a node that still follows after it is not the leader."""
 _MAX_STALE_CLAIM_S = 0.5
 """A leader that came back may name its successor while it still claims to lead, but not for this long."""
 _TERM_LAG_S = 0.5
@@ -44,7 +44,8 @@ class ClusterRecord:
         self.nodes: dict[str, NodeRecord] = {}
         self.names = NodeNames(membership.endpoints)
         self._leader_id: str | None = None
-        """The leader as the nodes name it. It stays the same when the leader gains or loses its endpoint."""
+        """The ID by which the nodes report the leader. It stays the same when the leader gains or loses its
+        endpoint."""
         self.set_membership(membership)
         self.term: int | None = None
         self.proven_term = -1
@@ -53,7 +54,6 @@ class ClusterRecord:
         self._proven_until = 0.0
         """When the response came that proved `proven_term`."""
         self._lower_since: float | None = None
-        """Since when a majority has reported lower terms."""
         self.leader: str | None = None
         self.leader_term = -1
         self.leader_since = 0.0
@@ -246,6 +246,7 @@ class ClusterRecord:
         )
 
     def lacks_majority(self, node: NodeRecord) -> bool:
+        """Return whether too many voters don't follow this node for it to have a quorum."""
         since = node.claim_since + _FIRST_HEARTBEATS_S
         against = sum(
             1

@@ -11,7 +11,7 @@ from confman_tui.cluster.states import Fact, FactKind
 def membership_changes(
     before: Membership, after: Membership, at: float, uncertainty_s: float = 0.0
 ) -> tuple[Fact, ...]:
-    """Return a fact for each difference, with a sentence as ``detail``. The first member list is no change."""
+    """Return a `Fact` for each difference between two memberships; none unless the cluster reported both."""
     if not (before.reported and after.reported):
         return ()
     voters = len(after.voters)

@@ -27,6 +27,7 @@ class Membership:
     unreadable: str = ""
     """Why the member list could not be read, on a system that has one."""
     removed: tuple[str, ...] = ()
+    """The endpoints whose member has been removed from the cluster."""
     proxies: tuple[str, ...] = ()
     """Endpoints that forward requests and are not members: Consul client agents, and `balancers`."""
     unidentified: tuple[str, ...] = ()
@@ -36,6 +37,7 @@ class Membership:
 
     @classmethod
     def assumed(cls, endpoints: Sequence[str], unreadable: str = "") -> Membership:
+        """Return a membership in which each endpoint is taken to be a voter."""
         members = tuple(Member(url, full_name(url), url, client_urls=(url,), endpoint=url) for url in endpoints)
         return cls(tuple(endpoints), members, unreadable=unreadable)
 
@@ -73,7 +75,7 @@ class Membership:
 
     @property
     def identity(self) -> tuple[str, ...]:
-        """See `Status.identity`."""
+        """The IDs that tell this cluster from other clusters; empty if the members are only assumed."""
         return MemberList(self.members, self.cluster_id).identity if self.reported else ()
 
     @property

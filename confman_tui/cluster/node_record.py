@@ -18,19 +18,21 @@ class NodeRecord:
     """The URL of the leader that it names, or an unlisted leader's label where nodes use IDs."""
     named_leader_and_term: tuple[str | None, int] = (None, -1)
     named_since: float = 0.0
-    """Since when (time of sending) its polls have shown this leader and term."""
+    """When the first poll was sent that showed its current leader and term."""
     not_leading_since: float | None = None
     claimed_term: int | None = None
-    """Cleared when it reports another role or its process ends."""
+    """The term in which it claims to lead; None once it reports another role or its process ends."""
     claim_since: float = 0.0
     claim_jumped_term: bool = False
     """Whether its claim went straight from an older term to this one, as a resumed leader's does."""
     jump_seen_at: float = 0.0
+    """When the response arrived that set `claim_jumped_term`."""
     known_term: int = 0
     """The highest term that it reported. A term never falls, so this stays valid while it is down."""
     led_term: int | None = None
+    """The latest term in which it was accepted as the leader."""
     void_term: int | None = None
-    """The term in which it stayed when the other nodes' terms were reset."""
+    """Its obsolete term, if it kept that term when the cluster was restored or recreated."""
     raft_id: str | None = None
     """The ID that the node last reported for itself, on systems whose nodes do."""
     premature_since: float | None = None

@@ -34,9 +34,9 @@ from confman_tui.systems.interface import HTTP, UNKNOWN_CLIENT, Meaning, Request
 HANDSHAKES = 3
 """Round trips that a new connection takes at most: one for TCP, two for TLS."""
 STAGGER_S = 0.004
-"""Between the polls of two nodes, so that one node's latency excludes our work for the others."""
+"""The delay between the polls of two nodes, so that one node's latency excludes our work for the others."""
 MIN_LOGIN_INTERVAL_S = 2.0
-"""Per node: a wrong password must not keep the cluster busy."""
+"""The minimum time between logins at one node, so that a wrong password can't keep the cluster busy."""
 
 Identify = Callable[[Mapping[str, str], str, Meaning], Awaitable[Mapping[str, str]]]
 """Logs in at a node that rejected these headers, and returns new authentication headers."""
@@ -80,7 +80,7 @@ def parse_response(
 
 
 class _BadResponseError(Exception):
-    """A response that is rejected whatever its body contains. The message can follow the node's name."""
+    """A response that is rejected whatever its body says. The message is worded to follow the node's name."""
 
 
 class _ProcessStalledError(Exception):
@@ -220,7 +220,7 @@ class Poller:
         self._on_late = on_late
         self._clock = clock
         self.together = False
-        """Poll all nodes at once: interrupts the load less often (visible in its p99), but slows the polls."""
+        """Whether to poll all nodes at once. That disturbs the load less often, but makes each poll slower."""
         self._grid_start = 0.0
         self._wake_events: dict[str, asyncio.Event] = {}
         self._tasks: list[asyncio.Task[None]] = []
@@ -246,6 +246,7 @@ class Poller:
                 self._tasks.append(asyncio.create_task(self._watch(node, place), name=f"poll {node}"))
 
     def skip(self, node: str) -> None:
+        """Skip this node's next scheduled poll."""
         self._skipped.add(node)
 
     @property

@@ -17,13 +17,13 @@ DEADLINE_S = 0.39
 """The default timeout of a poll."""
 PROBE_TIMEOUT_S = 2.0
 PROBE_IDLE_S = 1.0
-"""Between probe writes in normal mode while no run is in progress."""
+"""The interval between probe writes in normal mode, while no run is in progress."""
 FAST_PROBE_S = 0.05
 HEALTHY_FOR_S = 3.0
 LATE_POLL_S = 0.2
 """A poll that takes longer is a sign of trouble."""
 LATE_WRITE_S = 0.2
-"""A write is a sign of trouble if it is in flight for longer than this and `LATE_WRITE_TIMES` the recent p99."""
+"""A write is a sign of trouble if it takes longer than both this and `LATE_WRITE_P99_FACTOR` times the p99."""
 LATE_WRITE_TIMES = 4.0
 LATE_FIRST_WRITE_S = 1.0
 """Replaces `LATE_WRITE_S` while the cluster's write latency is not known yet."""
@@ -42,11 +42,11 @@ class WatchPace:
     """The configured intervals of polls and probe writes."""
 
     poll_s: float = DEFAULT_POLL_S
-    """Between two polls of a node in normal mode."""
+    """The interval between two polls of a node in normal mode."""
     poll_alert_s: float = DEFAULT_FAST_POLL_S
-    """Between two polls of a node in fast mode."""
+    """The interval between two polls of a node in fast mode."""
     probe_s: float | None = None
-    """A probe write is sent when no write was started for this long, in either mode; 0: never; None: as needed."""
+    """Send a probe write after this many seconds without a write; 0: never; None: depending on the mode."""
     poll_timeout_s: float = DEADLINE_S
 
     def polls_every(self, fast: bool) -> float:

@@ -29,6 +29,7 @@ def rate_before(history: AckHistory, outage: float, steady_since: float) -> floa
 
 
 def measuring_span_s(rate: float) -> float:
+    """Return the seconds over which throughput is measured at this write rate."""
     return min(max(1.0, WRITES_PER_SPAN / rate), MAX_SPAN_S)
 
 

@@ -14,7 +14,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.systems.vitals import Vitals
 
 OTHER_CLUSTER = "belongs to a different cluster"
-"""The `Poll.detail` of such a node."""
+"""The `Poll.detail` of a node that belongs to a different cluster."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,12 +60,12 @@ class Poll:
     own_name: str | None = None
     """The node's own address or ID, if it reports one, in the same form as ``leader``."""
     requests: int = 1
-    """The number of HTTP requests that the poll took."""
     identity: tuple[str, ...] = ()
-    """This and the next two: see `confman_tui.systems.interface.Status`."""
+    """The IDs that tell the node's cluster from other clusters."""
     learner: bool = False
     proxy: bool = False
     vitals: Vitals | None = None
+    """The node's version, log indexes, database size and alarms, if it reports them."""
     check: MemberCheck | None = None
     """The node's latest linearizable read, on systems that offer one."""
     response: Poll | None = None
@@ -157,6 +157,7 @@ class NodeView:
     term: int | None = None
     ready: bool = False
     names_leader: str | None = None
+    """The leader according to this node."""
     latency_s: float | None = None
     """The duration of its last successful poll."""
     last_answer: float | None = None
@@ -177,7 +178,7 @@ class ClusterView:
     term: int | None = None
     leader_since: float | None = None
     known_membership: Membership | None = None
-    """None if nothing is known beyond `nodes`. Use `membership`."""
+    """The membership, or None if only the endpoints are known. Prefer `membership`, which is never None."""
 
     @property
     def membership(self) -> Membership:
@@ -238,6 +239,7 @@ class ClusterView:
 
     @property
     def present(self) -> tuple[NodeView, ...]:
+        """All nodes except those that were removed from the cluster."""
         return tuple(view for view in self.nodes if view.state is not NodeState.REMOVED)
 
     @property
@@ -247,8 +249,6 @@ class ClusterView:
 
 
 class FactKind(StrEnum):
-    """The kind of a cluster change."""
-
     LEADER_LOST = "leader_lost"
     TERM_ADVANCED = "term_advanced"
     ELECTED = "elected"
@@ -293,6 +293,6 @@ class Fact:
     term: int | None = None
     detail: str = ""
     uncertainty_s: float = 0.0
-    """How much earlier it may have happened: back to the node's previous poll, in seconds."""
+    """How many seconds earlier it may have happened: the time since the node's previous poll."""
     seen: float = 0.0
     """When the response that showed it came."""

@@ -10,10 +10,8 @@ from confman_tui.cluster.node_record import NodeRecord
 def follower_of_unlisted_leader(
     nodes: Collection[NodeRecord], min_term: int, current_leader: tuple[str | None, int]
 ) -> NodeRecord | None:
-    """Return the follower with the latest news of an unlisted leader; ``current_leader`` is (Raft ID, term).
-
-    Only on systems whose nodes identify themselves: elsewhere an unknown name may be an alias of an endpoint.
-    """
+    """Return the follower with the newest information about a leader that has no endpoint, if any. ``current_leader``
+    is (Raft ID, term). This works only on systems whose nodes report their own IDs."""
     if current_leader[0] is None and any(node.poll is None for node in nodes):
         return None
     endpoints = {node.url for node in nodes}

@@ -32,7 +32,6 @@ class ViewMachine:
         """Maps the nodes' names for each other to endpoints."""
         self._short = short_names(self._known.nodes)
         self._elected: set[tuple[str, int]] = set()
-        """Elections, split claims and stale leaders that were already reported."""
         self._split: set[tuple[str, int]] = set()
         self._stale: set[str] = set()
         self._elsewhere: tuple[str | None, float] = (None, 0.0)

@@ -19,7 +19,6 @@ class WatchSummary:
     def __init__(self) -> None:
         self.view: ClusterView | None = None
         self.began: float | None = None
-        """The time of the first view."""
         self.leader_ever_seen = False
         self.longest_leaderless_s = 0.0
         """Counts only the periods without a leader that have ended."""
@@ -29,7 +28,7 @@ class WatchSummary:
         self._past_leaderless_s = 0.0
         self._leaderless_since: float | None = None
         self.causes: dict[float, ElectionCause] = {}
-        """Each election's cause by its origin, so that an election measured again counts once."""
+        """The cause of each election, keyed by its start time, so that an election measured twice counts once."""
 
     def copy(self) -> WatchSummary:
         clone = copy(self)

@@ -60,7 +60,7 @@ class ExitReason:
     code: int
     text: str
     word: str = ""
-    """A short form of `text`, for a headline or a list."""
+    """A short form of `text`, a few words for a headline or a list."""
 
 
 def exit_code_of(reasons: Iterable[ExitReason]) -> int:

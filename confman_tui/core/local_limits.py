@@ -81,8 +81,8 @@ def error_chain(error: BaseException) -> Iterator[BaseException]:
 
 
 def check_can_start_threads(count: int) -> None:
-    """Raise RuntimeError unless ``count`` more threads can start. Some libraries would abort, leaving data on the
-    cluster."""
+    """Raise RuntimeError unless ``count`` more threads can start. It is checked in advance because some libraries abort
+    the process when a thread can't start, which would leave benchmark data on the cluster."""
     over, started = threading.Event(), []
     try:
         for _ in range(count):

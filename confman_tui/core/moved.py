@@ -45,7 +45,7 @@ class MovedModules:
         return None
 
     def create_module(self, spec: ModuleSpec) -> None:
-        """Accept the default module, since `exec_module` replaces it."""
+        """Return None, so that Python creates a default module; `exec_module` replaces it."""
 
     def exec_module(self, module: ModuleType) -> None:
         sys.modules[module.__name__] = import_module(_present_name(module.__name__))

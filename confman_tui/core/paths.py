@@ -38,8 +38,8 @@ def state_dir() -> Path:
 
 
 def runtime_dir() -> Path:
-    """Return the folder for locks: in XDG_RUNTIME_DIR, or `state_dir` if that is unset or another user's (after
-    ``su``)."""
+    """Return the folder for lock files: a subfolder of XDG_RUNTIME_DIR, or `state_dir` if that variable is unset or
+    names another user's folder (as after ``su``)."""
     named = os.environ.get("XDG_RUNTIME_DIR")
     if not named:
         return state_dir()

@@ -16,8 +16,8 @@ _UNITS_PER_PERCENT = 10_000
 
 
 def nearest_rank(percent: float, count: int) -> int:
-    """Return a percentile's rank, from 1, among ``count`` sorted values. Floating point would be off by one at
-    times."""
+    """Return a percentile's rank, from 1, among ``count`` sorted values. Uses integers, because floating point would
+    sometimes be off by one."""
     return max(1, -(-round(percent * _UNITS_PER_PERCENT) * count // (100 * _UNITS_PER_PERCENT)))
 
 

@@ -1,4 +1,4 @@
-"""The names of etcd's protocols in results, shared by the code that writes a remark and the code that shows it."""
+"""The display names of etcd's protocols, and the "protocol: NAME" line that results contain."""
 
 ETCD_PROTOCOLS = {"http": "HTTP (etcd's JSON gateway)", "grpc": "gRPC"}
 

@@ -5,4 +5,4 @@ SECRET_VARIABLES = (
     *("ETCDCTL_PASSWORD", "ETCDCTL_USER", "ETCDCTL_AUTH_JWT_TOKEN", "CONSUL_HTTP_TOKEN", "CONSUL_HTTP_AUTH"),
     "VAULT_TOKEN",
 )
-"""``ETCDCTL_USER`` and ``CONSUL_HTTP_AUTH`` may be ``name:password``."""
+"""``ETCDCTL_USER`` and ``CONSUL_HTTP_AUTH`` are included because their value may be ``name:password``."""

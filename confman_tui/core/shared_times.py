@@ -13,11 +13,10 @@ _NUMBER = Struct("d")
 
 
 class SharedWriteTimes:
-    """When the load last started a write and last had one acknowledged, in shared memory. 0 until set.
-
-    The times are seconds in an unnamed file, which disappears with its last process. The file stays open as long as
-    this object exists, so that a thread can still set times after others have ended.
-    """
+    """When the load last started a write and last had one acknowledged, in memory shared between processes. The times
+    are in seconds, and 0 until set. They are stored in a memory-mapped anonymous file, which disappears with its last
+    process. The file stays open as long as this object exists, so that a thread can still set times after other threads
+    have ended."""
 
     def __init__(self, descriptor: int | None = None) -> None:
         """Attach to the `descriptor` inherited from another process, or create a new file if None."""
@@ -37,10 +36,12 @@ class SharedWriteTimes:
 
     @property
     def started(self) -> float:
+        """When the latest write was started."""
         return self._get(0)
 
     @property
     def acknowledged(self) -> float:
+        """When a write was last acknowledged."""
         return self._get(1)
 
     @property

@@ -20,8 +20,8 @@ CONSOLE_ENCODING = "utf_8_console"
 
 
 def open_missing_streams() -> None:
-    """Open the null device for each closed standard stream (``2>&-``), or a socket would get its descriptor and its
-    output."""
+    """Open the null device for each closed standard stream (``2>&-``). Otherwise a socket could reuse the stream's
+    descriptor and receive what is printed."""
     for number in range(3):
         try:
             os.fstat(number)

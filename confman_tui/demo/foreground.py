@@ -21,11 +21,10 @@ class _SignalReceived(Exception):
 
 
 def run_foreground(cluster: ProcessCluster, say: Callable[[str], None], timing: str = "") -> int:
-    """Run the cluster until SIGINT, SIGTERM or SIGHUP, and return the exit code. Main thread only.
-
-    A second signal kills the nodes and exits at once. Dead nodes are not restarted. `say` prints lines for the user,
-    including ``timing``. Raises UsageError if the cluster can't start, ClusterError if it never gets ready.
-    """
+    """Run the cluster until SIGINT, SIGTERM or SIGHUP, and return the exit code. Main thread only. A second signal
+    kills the nodes and exits at once. Dead nodes are not restarted. ``say`` prints a line for the user; ``timing`` is a
+    banner line that describes the cluster's Raft timing. Raises UsageError if the cluster can't start, ClusterError if
+    it never gets ready."""
     ended = False
 
     def end(name: str) -> None:

@@ -31,7 +31,8 @@ class NodeOptions:
     """Whether the whole cluster is starting, so that the first election may come sooner."""
     fsync: bool = False
     heartbeat_ms: int | None = None
-    """None: 100 ms, or a fifth of the shortest election timeout if that is less."""
+    """The leader's heartbeat interval. None means 100 ms, or a fifth of the shortest election timeout if that is
+    less."""
     rtt_ms: int = 0
 
 

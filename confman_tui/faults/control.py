@@ -52,7 +52,7 @@ class NodeControl(Protocol):
         """Start a killed or stopped node again, with its data."""
 
     def describe(self, node: str, kind: str, peer: str = "") -> str:
-        """Return what the user must confirm: the pid and command line, or the command that would be run."""
+        """Return what the user must confirm before this fault: the target process, or the command that would be run."""
 
     def prepare(self, node: str) -> None:
         """Optionally do the slow preparations for a fault that is due in a second or two. Never raises."""

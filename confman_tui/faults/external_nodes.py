@@ -36,16 +36,13 @@ _FAULT_ENDED_BY = {
     FaultKind.KILL: FaultKind.PAUSE,
     FaultKind.HEAL: FaultKind.ISOLATE,
 }
-"""The lasting fault that each command ends. The guard notes a partition as an isolation: one heal ends both."""
+"""The fault that each kind of command ends. A partition counts as an isolation, since healing ends both."""
 
 
 class ExternalNodes(RefusesLinkFaults):
-    """Implements `NodeControl`. What was paused or isolated is undone by `close`, at exit, and by the guard if this
-    program was killed.
-
-    A process is looked up each time. After one was shown to the user (`describe`), only that one is signalled. A signal
-    never goes to another process that took over the pid.
-    """
+    """Injects faults on nodes that this program did not start. Pauses and isolations are undone by `close`, at exit, or
+    by a separate guard process if this program is killed. Once `describe` has shown a process to the user, only that
+    process is signalled, and never another one that took over its pid."""
 
     def __init__(
         self,
@@ -78,8 +75,8 @@ class ExternalNodes(RefusesLinkFaults):
         atexit.register(self.close)
 
     def describe(self, node: str, kind: str = FaultKind.KILL, peer: str = "") -> str:
-        """Return the fault's command, or the process that alone may be signalled from now on. For a restart without a
-        command, return the command line of the process that was ended."""
+        """Return what to show the user before a fault: its command, or else the target process, which is then the only
+        one that may be signalled. For a restart without a command, return the ended process's command line."""
         if kind in self._means.commands:
             return self._redacted_command(FaultKind(kind), node, peer)
         if kind == FaultKind.RESTART:

@@ -22,7 +22,7 @@ from confman_tui.settings.fault_kinds import (
 from confman_tui.systems.vitals import HealthLimits
 
 BY_OTHERS = "someone else"
-"""`Fault.by` of an undo by a supervisor such as systemd, or by an operator."""
+"""The value of `Fault.by` when a supervisor such as systemd, or an operator, undid the fault."""
 _REJOIN_DISTURBS_S = 5.0
 """For this long, a node that came back may start an election with its higher term."""
 _DOWN_AFTER_S = 2.0
@@ -45,6 +45,7 @@ class FaultLog:
         self.health.cut_links = lambda: [(one.node, one.fault.peer) for one in self.unrecovered() if one.fault.peer]
         self.view = view
         self.cycles: list[FaultCycle] = []
+        """The life cycle of each injected fault, in order."""
         self.requests: list[Fault] = []
         """Every fault and undo that was requested."""
         self._limits = limits or FaultTimeLimits()
@@ -142,6 +143,7 @@ class FaultLog:
         return frozenset(cycle.node for cycle in self.awaiting_undo() if cycle.fault.kind in _CUTS_INCOMING)
 
     def blame(self, old_leader: str, lost: float) -> Fault | None:
+        """Return the fault that explains losing the leader at time ``lost``; each only once."""
         active = [cycle for cycle in self.cycles if _in_effect(cycle, lost)]
         suspects = [cycle for cycle in active if old_leader in cycle.fault.nodes and cycle not in self._blamed]
         away = [cycle for cycle in active if cycle.fault.kind in REMOVES_NODE]
@@ -154,6 +156,7 @@ class FaultLog:
         return suspects[-1].fault
 
     def suspect(self, lost: float) -> str:
+        """Describe another action of ours that may have deposed a leader; empty if none."""
         for cycle in reversed(self.cycles):
             kind, ended = cycle.fault.kind, cycle.ended_at
             if not cycle.problem and ended is not None and 0.0 <= lost - ended < _REJOIN_DISTURBS_S:

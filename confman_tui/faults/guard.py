@@ -29,13 +29,14 @@ class Begin(msgspec.Struct, frozen=True, tag=True):
     """The first message to the guard."""
 
     environment: dict[str, str]
-    """The commands' environment, each byte as one character."""
+    """The environment for the commands, decoded as Latin-1 so that any bytes can be sent."""
 
 
 class Undo(msgspec.Struct, frozen=True):
     """How to end a lasting fault: a command's argv, or SIGCONT to a process."""
 
     words: tuple[str, ...] = ()
+    """The command's argv; empty if SIGCONT is to be sent to ``pid`` instead."""
     pid: int = 0
     created: float = 0.0
     """psutil's creation time, which guards against pid reuse."""
@@ -48,9 +49,9 @@ class Task(msgspec.Struct, frozen=True, tag=True):
     words: tuple[str, ...] = ()
     """The command's argv; empty if the task only registers or clears a fault."""
     log: str = ""
-    """The output file of a command that may run as long as the node it starts; empty: the command has a timeout."""
+    """The output file for a restart command, which may run indefinitely. Empty for commands with a timeout."""
     lasting: FaultKind | None = None
-    """The fault that must be undone at the end from now on."""
+    """A fault that this task causes, which the guard must undo at exit."""
     undo: Undo = Undo()
     ends: FaultKind | None = None
     """The lasting fault that is over once this task has succeeded."""
@@ -59,11 +60,9 @@ class Task(msgspec.Struct, frozen=True, tag=True):
 
 
 class Done(msgspec.Struct, frozen=True, tag=True):
-    """The guard's response to a task."""
-
     number: int
     problem: str
-    """The failure, as text that follows "the command"; empty on success."""
+    """What went wrong, worded to complete the sentence "the command …"; empty on success."""
 
 
 class UndoFailed(msgspec.Struct, frozen=True, tag=True):

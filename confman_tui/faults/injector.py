@@ -66,6 +66,7 @@ class FaultInjector:
         """``ended`` returns the nodes whose process has exited. They can be restarted whatever the cause was."""
         self.log = log
         self.means = means
+        """How faults are injected: by signals, by the user's commands or in the demo."""
         self._control = control
         self._ended = ended
         self._clock = clock

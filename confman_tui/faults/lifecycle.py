@@ -21,7 +21,7 @@ EFFECT_WITHIN_S = 5.0
 SHUTDOWN_WITHIN_S = 20.0
 """Replaces `EFFECT_WITHIN_S` for a graceful stop: servers drain their connections first."""
 _AFTER_FAILURE_S = 2.0
-"""Replaces `EFFECT_WITHIN_S` after a failed command, which may have cut its own connection by doing its job."""
+"""How long to wait for an effect after a command failed: it may have worked, but cut its own connection."""
 _LATE_EFFECT_S = 60.0
 """A process that ends this long after a successful kill or stop command was still ended by us."""
 _SILENT_S = 1.0
@@ -47,7 +47,7 @@ class FaultTimeLimits:
     """The time limits for a fault's effect and recovery."""
 
     recovery_s: float = 30.0
-    """``--wait``: for a node to catch up, and then again to regain its vote."""
+    """How long a node may take to catch up, and then as long again to regain its vote (``--wait``)."""
     election_timeout_s: float = 3.0
     """The system's longest election timeout. A cut link shows only after this time."""
 
@@ -65,6 +65,7 @@ class FaultCycle:
     leaderless_s: float | None = None
     """How long the cluster had been without a working leader when the fault was cut short for that reason."""
     finished_at: float | None = None
+    """When the command that injects the fault finished."""
     effect_at: float | None = None
     confirmed_by: str = ""
     """What confirmed the effect: ``polls`` or, where polls can't show it, ``command`` or ``program``."""
@@ -89,7 +90,7 @@ class FaultCycle:
     blocked: bool = False
     """Whether another of our faults prevents the recovery."""
     in_verdict: bool = False
-    """Whether a run has already failed because the node did not come back."""
+    """Whether this node's failure to recover has already been counted against a run."""
     _unaffected: bool = False
     """Whether the node carried on at a time when polls would have shown the fault."""
     _down_at: float | None = None
@@ -137,7 +138,7 @@ class FaultCycle:
 
     @property
     def recovering(self) -> bool:
-        """Whether the node is on its way back and worth waiting for."""
+        """Whether the fault has ended and the node is still expected to recover."""
         return self.open and self.ended_at is not None and not (self.overdue or self.blocked)
 
     def undo_requested(self, undo: Fault, problem: str = "") -> Iterator[FaultTransition]:

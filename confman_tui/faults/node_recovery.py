@@ -17,7 +17,7 @@ class NodeRecovery:
     fault: FaultKind | None
     """The fault that it recovers from; None: its process had ended by itself."""
     by: str
-    """Who brought it back; see `Fault.by`."""
+    """Who undid the fault: ``you``, ``drill``, ``schedule``, ``exit`` or ``someone else``."""
     away_s: float | None = None
     """How long the fault had lasted."""
     answers_s: float | None = None
@@ -37,11 +37,11 @@ class NodeRecovery:
     writes_failed: int = 0
     """Writes sent during the recovery that failed or timed out."""
     election_s: float | None = None
-    """Seconds until the leader was lost without another injected fault: the recovery caused an election or a stall."""
+    """Seconds until the recovery caused the loss of the leader; None if it did not."""
     new_leader: str | None = None
     """The leader after that, if known."""
     over: bool = False
-    """Whether the impact is final. (The steps always are.)"""
+    """Whether the measurement is complete, including the impact on throughput and leadership."""
 
     @property
     def total_s(self) -> float | None:

@@ -34,7 +34,8 @@ def unavailable(log: FaultLog) -> dict[str, str]:
 
 
 def why_never_safe(membership: Membership, what: str) -> str:
-    """Return why even a healthy cluster can't spare a voter for ``what`` (``a drill``); empty if it can."""
+    """Return why even a healthy cluster would lose its quorum to one fault; empty if it would not. ``what`` names the
+    activity in the message, such as ``a drill``."""
     voters, learners = len(membership.voters), len(membership.members) - len(membership.voters)
     if voters - 1 < membership.quorum:
         besides = f" and {learners} without a vote" * bool(learners)
@@ -62,8 +63,8 @@ def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
 
 
 def risk_of_losing(health: ClusterHealth, endpoint: str, missing: Mapping[str, str]) -> str:
-    """Return why the voters other than ``endpoint`` (empty: all) are not observed to be a working quorum, or "".
-    ``missing`` comes from `unavailable`."""
+    """Return why losing ``endpoint`` may leave no working quorum; empty if it is safe. With an empty ``endpoint``,
+    check the cluster as it is. ``missing`` maps each unavailable endpoint to its state."""
     if health.contradictions:
         return health.contradictions[0].text
     others = [member for member in health.members if member.endpoint != endpoint]

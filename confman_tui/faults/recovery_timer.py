@@ -27,7 +27,7 @@ ATTRIBUTION_WINDOW_S = 2.0
 DIP_LIMIT_S = 30.0
 """The longest dip that is measured; after that, the lower rate counts as normal."""
 DIP_GRACE_S = 0.5
-"""A dip that ends this shortly before the latest data may continue."""
+"""A throughput dip counts as over only once it has been absent for this long."""
 _MAX_WRITES_PER_KEY = 64
 
 

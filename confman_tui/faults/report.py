@@ -1,4 +1,4 @@
-"""What the life cycles of a run's faults mean for its verdict, and the sentences for them. No I/O."""
+"""Builds a run's finding on whether its faults took effect and its nodes recovered. No I/O."""
 
 from __future__ import annotations
 
@@ -28,7 +28,8 @@ def faults_finding(
     down: Sequence[str] = (),
 ) -> Finding | None:
     """Check that every fault took effect and every node recovered; None without faults. ``skipped`` describes faults
-    that were due but never requested, ``ended`` is the load's end, and ``down`` is `FaultLog.down`."""
+    that were due but never requested, ``ended`` is the load's end time, and ``down`` lists the nodes that are down
+    without an injected fault."""
     if not cycles and not skipped:
         return None
     confirmed = sum(cycle.effect_at is not None for cycle in cycles)

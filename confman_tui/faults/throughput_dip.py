@@ -20,8 +20,6 @@ MIN_STANDARD_DEVIATIONS = 3.0
 
 @dataclass(frozen=True, slots=True)
 class Dip:
-    """A period of lower throughput."""
-
     start: float
     end: float
     share: float

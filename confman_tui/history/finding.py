@@ -35,14 +35,14 @@ class Bar:
 
 @dataclass(frozen=True, slots=True)
 class Evidence:
-    """Why a check did not pass: a few sentences and at most some twenty bars."""
+    """Why a check did not pass: a few sentences, and a timeline of at most about twenty bars."""
 
     notes: tuple[str, ...] = ()
     bars: tuple[Bar, ...] = ()
     origin: float | None = None
-    """Where the axis has its zero, usually the run's start; None: at the first bar."""
+    """The time at which the axis shows zero, usually the run's start. None means the start of the earliest bar."""
     unit: Literal["s", "line"] = "s"
-    """The times of a history file are its line numbers."""
+    """The unit of the bars' times: seconds, or line numbers if the operations come from a history file."""
 
     @property
     def span(self) -> tuple[float, float]:
@@ -51,6 +51,7 @@ class Evidence:
 
     @property
     def zero(self) -> float:
+        """The time at which the axis shows zero: `origin`, or else the earliest bar's start."""
         return self.span[0] if self.origin is None else self.origin
 
     def time_text(self, at: float) -> str:
@@ -59,12 +60,11 @@ class Evidence:
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """The result of one check."""
-
     check: str
+    """The name of the check."""
     status: FindingStatus
     summary: str
-    """One line, without the name and the status."""
+    """The result in one line, without the check's name and status."""
     exit_code: int = EXIT_OK
     """If left at 0, a failed check gets 5 and an inconclusive check 11, so neither can pass by accident."""
     brief: str = ""

@@ -18,7 +18,8 @@ from typing import Generic, NamedTuple, TypeVar
 MAX_STEPS = 2_000_000
 """The search gives up after this many steps, which take some seconds."""
 _TRIES_PER_STEP = 16
-"""A step is one new combination. Fruitless tries and large sets count too, so that time and memory are bounded."""
+"""This many attempts to place an operation count as one step of `MAX_STEPS`, as does each newly memoised state. Large
+sets cost extra, so that the step limit bounds both time and memory."""
 
 Op = TypeVar("Op")
 State = TypeVar("State", bound=Hashable)
@@ -29,8 +30,6 @@ Apply = Callable[[State, Op], tuple[bool, State]]
 
 @dataclass(frozen=True, slots=True)
 class Interval(Generic[Op]):
-    """An operation with its start and end time."""
-
     operation: Op
     start: float
     end: float
@@ -38,8 +37,8 @@ class Interval(Generic[Op]):
 
 
 class Search(Generic[Op, State]):
-    """Searches for a linearization. Starts and ends form a list in time order, from which placed operations are
-    unlinked."""
+    """Searches for a linearization by placing operations in an order one at a time, with backtracking. The start and
+    end events form a linked list in time order, from which those of placed operations are removed."""
 
     def __init__(self, history: Sequence[Interval[Op]], initial: State, apply: Apply[State, Op]) -> None:
         """``history`` may be in any order. At equal times, starts come before ends."""
@@ -117,12 +116,13 @@ class Search(Generic[Op, State]):
 
 
 class _Placed(NamedTuple):
-    """The set of placed operations, in a form that stays small however long the history is."""
+    """The set of operations that are already placed in the linearization, in a form that stays small however long the
+    history is."""
 
     first: int
-    """All operations with a lower number are placed."""
+    """The number of the first operation that is not placed; all lower ones are."""
     later: int
-    """A bit for each operation from ``first`` on."""
+    """A bit mask in which bit i is set if operation ``first + i`` is placed."""
 
     def plus(self, number: int) -> _Placed:
         bits = self.later | 1 << (number - self.first)

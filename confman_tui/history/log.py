@@ -18,7 +18,8 @@ MAX_SAVED_OPERATIONS = 1_400_000
 _KIND_OFFSET, _OUTCOME_OFFSET = 0, 1
 _CHUNK_BYTES = 1 << 18
 _LITERAL_KEY_PREFIX = 255
-"""The prefix of a key that does not end in 12 hex digits: its digits are an index into `OperationLog.keys`."""
+"""The prefix number that marks a key which is not packed as a prefix and 12 hex digits. The record's digits are then
+the key's number in `OperationLog.keys`."""
 _KINDS = {kind.value: kind for kind in Kind}
 _OUTCOMES = tuple(WriteOutcome)
 
@@ -26,15 +27,17 @@ Chunks = list[bytes | bytearray | Spilled]
 
 
 class OperationLog:
-    """Operations by namespace, in order of addition; writes that are read back are stored apart. Not thread-safe."""
+    """A run's operations by namespace, in order of addition. Writes that the durability check reads back are stored
+    apart from other operations. Not thread-safe."""
 
     def __init__(self) -> None:
         self.parts: dict[tuple[bool, str], Chunks] = {}
-        """The records, by whether their kind is read back and by namespace."""
+        """Chunks of packed records, by (whether the durability check reads them back, namespace)."""
         self.nodes: dict[str, int] = {}
         self.prefixes: dict[str, int] = {}
         self.keys: dict[str, int] = {}
-        """The numbers that stand for these strings in the records."""
+        """`nodes`, `prefixes` and `keys` map node URLs, key prefixes and whole keys to the numbers that replace them in
+        the records."""
         self._open_chunks: dict[tuple[bool, str], bytearray] = {}
         self._spill = SpillFile()
 

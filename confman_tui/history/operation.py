@@ -44,7 +44,7 @@ class Kind(IntEnum):
 READ_BACK = frozenset((Kind.PUT, Kind.OVERWRITE, Kind.DELETE))
 """The kinds whose keys the durability check reads back after a run."""
 WRITES = READ_BACK | {Kind.CAS, Kind.PROBE}
-"""The kinds by which write downtime is measured. Each is announced by `OperationSink.started`."""
+"""The kinds by which write downtime is measured. `OperationSink.started` is called when such a write is sent."""
 
 
 class Operation(Struct, frozen=True, array_like=True, gc=False):

@@ -14,15 +14,17 @@ from confman_tui.history.write_outcome import WriteOutcome
 
 @dataclass(frozen=True, slots=True)
 class RegisterPace:
-    """The number of registers, and their write and read rates."""
+    """How many registers there are, and how often they are written and read."""
 
     registers: int = 2
     reads_per_s: float = 3.0
-    """For each node, which has a reader of its own."""
+    """The read rate of each node's own reader."""
     writes_per_s: float = 1.5
-    """For all registers together. After each write, the writer reads the register from the next node in turn."""
+    """The write rate of all registers together. After each write, the writer reads the register from the next node in
+    turn."""
     alert_times: float = 4.0
-    """The factor for both rates during fast polling, when reads are more likely to be stale."""
+    """Both rates are multiplied by this while the cluster is polled faster, as around an election, when reads are more
+    likely to be stale."""
 
 
 DEFAULT_PACE = RegisterPace()
@@ -61,8 +63,8 @@ def register_history(operations: Sequence[Operation]) -> list[Interval[Operation
 
 
 def apply(state: int, operation: Operation) -> tuple[bool, int]:
-    """Return whether the operation is possible in a register's ``state``, and the next state. CAS expects
-    `revision`."""
+    """Return whether the operation is possible in a register's ``state``, and the next state. The value that a
+    compare-and-swap expects is in the operation's `revision` field."""
     if operation.kind is Kind.REGISTER_READ:
         return operation.value == state, state
     if operation.kind is Kind.CAS and operation.revision != state:

@@ -28,7 +28,8 @@ LEASE_KINDS = (Kind.LEASE_GRANT, Kind.LEASE_RENEW, Kind.LEASE_CHECK)
 
 
 def announcement(kind: Kind, clients: int, at: float, *, every_event: bool = False) -> Operation:
-    """Return the first record, which tells a check how many clients to expect, so that it can't pass without them."""
+    """Return a marker operation that is recorded first and tells a check how many watchers or lease holders to expect,
+    so that it can't pass without them. ``every_event`` says that watches must deliver every write."""
     return Operation(kind, "", "", clients, at, at, "", WriteOutcome.NOT_SENT, revision=int(every_event))
 
 
@@ -52,11 +53,13 @@ class StreamSample:
     """Leases that were renewed within their TTL; None without leases."""
     expired: int = 0
     revoked: int = 0
-    """Leases lost so far: legitimately, and despite an acknowledged renewal."""
+    """Leases lost so far: `expired` ones were not renewed in time, `revoked` ones were lost despite an acknowledged
+    renewal."""
 
     @property
     def covers_stall(self) -> bool:
-        """Always False, so that graphs can treat this like a sample of the load."""
+        """Always False. Graphs ask this of the load's samples, to find those taken while the load generator was
+        stalled."""
         return False
 
     def merged(self, later: StreamSample) -> StreamSample:
@@ -70,7 +73,7 @@ class StreamSample:
 
 
 def append_bounded(samples: list[StreamSample], sample: StreamSample) -> None:
-    """Add a sample. Beyond `MAX_SAMPLES`, the two closest in the older half are merged."""
+    """Add a sample. Beyond `MAX_SAMPLES`, the two neighbours in the older half that span the least time are merged."""
     samples.append(sample)
     if len(samples) > MAX_SAMPLES:
         at = min(range(MAX_SAMPLES // 2), key=lambda index: samples[index + 1].end - samples[index].start)

@@ -10,8 +10,6 @@ NO_BYTES_DIGEST = 1 << 32
 
 
 class WriteOutcome(IntEnum):
-    """The known outcome of a write."""
-
     ACKNOWLEDGED = 0
     """The write succeeded, and must be durable."""
     REFUSED = 1

@@ -24,7 +24,7 @@ class Breach(StrEnum):
     DIVERGED = "diverged"
     PHANTOM = "phantom"
     LATE_PHANTOM = "late phantom"
-    """Absent when the run was verified, but present when the refused writes were read once more."""
+    """A refused write that was absent when the run was verified, but present when it was read again later."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +41,8 @@ class BrokenKey:
 
 @dataclass(frozen=True, slots=True)
 class Verification:
-    """The result of checking a run's writes. `confman_tui.checks.durability.rules` says what each count proves."""
+    """The result of reading a run's writes back from the nodes. Unless noted otherwise, the integer fields count
+    writes."""
 
     acknowledged: int = 0
     refused: int = 0
@@ -55,10 +56,11 @@ class Verification:
     recovered: int = 0
     """Indeterminate, but applied."""
     phantom: int = 0
-    """Certainly refused, but present; late ones included."""
+    """Certainly refused, but present on a node. Includes those counted in ``late``."""
     checked: int = 0
     """Writes that were read back, whatever their outcome."""
     seconds: float = 0.0
+    """How long the verification took."""
     broken: tuple[BrokenKey, ...] = ()
     """Each lost, diverged or phantom write (the first 1,000)."""
     note: str = ""
@@ -70,7 +72,8 @@ class Verification:
     asked: bool = True
     """Whether verification was requested; False with ``--verify off``."""
     by_probe: int = 0
-    """How many of ``acknowledged`` the probe wrote; the run's own metrics leave these out."""
+    """How many of the acknowledged writes came from the background write probe, not from the load. The run's own
+    metrics leave these out."""
     diverged: int = 0
     """Acknowledged, but permanently absent or different on a node that has caught up, though not on a majority."""
     not_caught_up: int = 0
@@ -96,7 +99,8 @@ class Verification:
 
     @property
     def conclusive(self) -> bool:
-        """Whether writes were acknowledged, all chosen ones were read from a majority, and no differing node lagged."""
+        """Whether the check proves something: some writes were acknowledged, every write selected for checking was read
+        from a majority, and none differed only on nodes that had not caught up."""
         open_ = self.unread + self.unproven + self.not_caught_up
         return self.checked > 0 and self.acknowledged > 0 and open_ == 0 and self.majority_read
 

@@ -40,10 +40,11 @@ from confman_tui.systems.interface import GRPC
 from confman_tui.workloads.data.key_registry import read_registry
 
 _MIN_TROUBLE_INTERVAL_S = 0.05
-"""Limits trouble reports, because a failing cluster can produce thousands of failures a second."""
+"""The minimum time between two reports of a failed or late request, because a failing cluster can produce thousands of
+failures a second."""
 _MAX_LIST_ITEM_BYTES = 1024
 _MAX_ERROR_TEXTS = 40
-"""Keeps a server that invents ever new error texts from filling the memory."""
+"""The limit on distinct error texts, so that a server that keeps inventing new ones can't fill the memory."""
 
 
 class RunContext:
@@ -56,8 +57,10 @@ class RunContext:
         then set the write share and the think time, and a redirect may lead to any node."""
         self.plan = plan
         self.board = board
+        """Holds the current leader and the nodes that requests may go to."""
         self.observer = observer
         self.stock = stock
+        """Whether Locust's own ``locust`` command runs the users, rather than this program."""
         self.credentials = Credentials(plan.access, plan.api_key)
         self.make_client: Callable[[ClientOptions], RequestClient] = Http1Client
         if plan.access.protocol == GRPC:
@@ -76,7 +79,9 @@ class RunContext:
         self.schedule = Schedule(plan.rate) if plan.rate is not None else None
         """When requests are due in an open loop; None in a closed loop."""
         self.writes = WriteMaker(plan, digests=observer is not None)
+        """Builds the write requests and their values."""
         self.reads = seeded_key_reads(plan)
+        """One prepared read request for each seeded key."""
         self.request_factories = request_factories(plan, self.reads, self.writes)
         self.next_request = weighted_mix(self.request_factories, plan.workload.mix)
         unknown = MAX_PAYLOAD if plan.keys and plan.write_share < 1 else 0
@@ -89,7 +94,7 @@ class RunContext:
         self._trouble_reported_at = 0.0
         self._stopping = False
         self.in_flight: dict[int, float] = {}
-        """User number → start of its request. A user has one at a time, so the first entry is the oldest."""
+        """When each request in flight started, by user number. The first item is the oldest request."""
         self._next_user_number = 0
         self._error_texts: set[str] = set()
         self._short_names: dict[str, str] = {}
@@ -146,6 +151,7 @@ class RunContext:
             self._report_trouble(what)
 
     def oldest_s(self, at: float) -> float:
+        """Return the age in seconds of the oldest request in flight, or 0 without any."""
         return max(0.0, at - next(iter(self.in_flight.values()), at))
 
     def assign_worker_share(self, first_user: int, token: str) -> None:
@@ -155,7 +161,7 @@ class RunContext:
         self.writes.set_key_token(token)
 
     def short_name(self, node: str) -> str:
-        """Return the node's name in error texts, such as ``:6100``."""
+        """Return the node's short name as used in error texts, such as ``:6100``."""
         if node not in self._short_names:
             self._short_names = {node: full_name(node), **short_names(self.board.current.nodes)}
         return self._short_names[node]
@@ -172,6 +178,7 @@ class RunContext:
         return number
 
     def admit_error_text(self, text: str) -> bool:
+        """Return whether this error text is known or still fits within the limit on distinct texts."""
         if text in self._error_texts:
             return True
         if len(self._error_texts) >= _MAX_ERROR_TEXTS:
@@ -217,7 +224,7 @@ _NAMESPACE_PATTERN = r"[A-Za-z0-9][A-Za-z0-9._/-]{0,252}"
 
 
 def _parse_namespaces(text: str) -> tuple[str, ...]:
-    """Parse BENCH_NAMESPACES: a JSON list, as the original suite writes it, or comma-separated. Raises UsageError."""
+    """Parse BENCH_NAMESPACES, which is a JSON list or names separated by commas. Raises UsageError."""
     allowed = (
         'allowed is a JSON list of names, such as ["bench-small-000"], or names separated by commas; '
         "a name has letters, digits, dots, slashes, hyphens and underscores"

@@ -51,7 +51,7 @@ class Engine:
         self._lock = threading.Lock()
         self._closing = False
         self._run: Any = None
-        """The current run. Only the engine's thread changes `_run`, `_master` and `_locustfile`."""
+        """The current run. Only the engine's thread changes `_run`, `_master` and `_locustfile_run`."""
         self._master: Master | None = None
         self._locustfile: LocustfileRun | None = None
         self._waiting_for_workers = False
@@ -119,7 +119,8 @@ class Engine:
         self._post(partial(self._stop_all, within_s))
 
     def set_rate(self, rate: float) -> None:
-        """Change an open loop's requests per second, if one is running. Requests already due stay due."""
+        """Change the requests per second of the current run, if it has a fixed rate (open loop). Requests that are
+        already due keep their times."""
         self._post(lambda: self._run.set_rate(rate) if self._run is not None else None)
 
     def set_targets(
@@ -129,11 +130,10 @@ class Engine:
         nodes: tuple[str, ...] = (),
         others: Mapping[str, str] = NO_ALIASES,
     ) -> None:
-        """Set the leader and the nodes that serve reads, from each user's next request on. Allows one caller only.
-
-        ``nodes`` are the configured nodes in the order in which users are assigned, the endpoint first; the default is
-        the order in which they were first seen. For ``others``, see `Targets.others`.
-        """
+        """Set the leader and the ``ready`` nodes, which serve reads, from each user's next request on. Only one thread
+        may call this. ``nodes`` are the configured nodes in the order in which users are assigned; the default is the
+        order in which they were first seen. ``others`` maps the alternative addresses that appear in redirects to those
+        nodes."""
         before = self._board.current
         self._board.publish(leader, ready, nodes, others)
         if self._board.current is not before and (self._master is not None or self._locustfile is not None):

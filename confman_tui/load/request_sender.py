@@ -34,7 +34,8 @@ class Redirect(NamedTuple):
 
 
 class UserRequestSender:
-    """Sends one user's requests, one at a time, with redirects and logins. Attributes describe the latest request."""
+    """Sends one user's requests, one at a time, following redirects and logging in as needed. Its public attributes
+    describe the latest request."""
 
     response: LocustResponse
     prepared: PreparedRequest
@@ -46,7 +47,8 @@ class UserRequestSender:
         check_body: Callable[[bytes], bool] | None = None,
         client: RequestClient | None = None,
     ) -> None:
-        """``check_body`` replaces `PreparedRequest.is_in` for each 200. ``client`` defaults to a new client."""
+        """``check_body``, if given, checks the body of each 200 response in place of the request's own check.
+        ``client`` defaults to a new client."""
         self._context = shared
         self._credentials = shared.credentials
         self._grpc = shared.plan.access.protocol == GRPC
@@ -130,6 +132,7 @@ class _PingRequest(NamedTuple):
     request: Request
 
     def is_in(self, body: bytes | None) -> bool:
+        """Accept any response body."""
         return True
 
 

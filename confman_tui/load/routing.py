@@ -36,7 +36,8 @@ class Balancer:
         self._pings = Group()
 
     def choose(self, targets: Targets, user: int) -> str | None:
-        """Return the node for the user's next request. This is a `Route` that reads only `Targets.nodes`."""
+        """Return the node for the user's next request, from all configured nodes and regardless of their polled health;
+        None without any."""
         nodes = targets.nodes
         if self._drop_at:
             at = self._clock()
@@ -51,6 +52,7 @@ class Balancer:
         return self._pinned_nodes[user]
 
     def would_use(self, targets: Targets, user: int, node: str) -> bool:
+        """Return whether the user's requests could go to this node."""
         return not self._pinned or self.choose(targets, user) == node
 
     def time_left_s(self, node: str) -> float:

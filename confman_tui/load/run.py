@@ -30,10 +30,10 @@ TICK_S = 0.05
 """Period of the timer whose delay measures the event-loop lag."""
 STOP_GRACE_S = 0.5
 LONGEST_REQUEST_S = CONNECTION_TIMEOUT_S + REQUEST_TIMEOUT_S
-"""Default limit of a request that is not redirected. A stop waits this long, plus `STOP_GRACE_S`."""
+"""The default time limit of a request that is not redirected. Stopping a run waits this long, plus `STOP_GRACE_S`."""
 SHORTEST_SAMPLE_S = 0.001
 _MAX_SPAWN_RATE = 5000
-"""In users per second: creating a user takes some 30 µs of the hub's time."""
+"""The most users that are started per second: creating one takes some 30 µs on gevent's event loop."""
 _LAST_SECOND_EXTENSION_S = 0.25
 """How much longer a run's last second may be, to include requests that end just after it."""
 
@@ -66,7 +66,7 @@ class Run:
         self._end = Event()
         self._stopped_early = False
         self._drain_limit_s = inf
-        """How long requests in flight are waited for after a stop, where their own limits are longer."""
+        """The longest wait for requests in flight after a stop, even if their own timeouts are longer."""
         self._fatal_error: BaseException | None = None
         self._recorder: Recorder | None = None
         self._totals: RunTotals | None = None

@@ -30,9 +30,9 @@ class Cause(StrEnum):
     NOT_REPLICATED = "not_replicated"
     """The cluster did not confirm the write in time: its outcome is indeterminate."""
     REDIRECTED_AGAIN = "redirected_again"
-    """Redirected again by the target of the first redirect, as a new leader does before it serves."""
+    """The target of the first redirect redirected the request again, as a new leader does before it serves."""
     REDIRECTED_AWAY = "redirected_away"
-    """Redirected to none of the configured nodes, or in a way that is not followed: the request went nowhere else."""
+    """The redirect was not followed, for example because it leads to none of the configured nodes."""
     WRONG_ANSWER = "wrong_answer"
     """A 200 whose body does not match the key that was read or written."""
     TOO_LARGE = "too_large"
@@ -93,7 +93,7 @@ class RunPlan:
     """How requests are spread over the nodes when the plan's target is `Target.ANY`."""
     request_timeout_s: float = REQUEST_TIMEOUT_S
     seeded_bytes: int = 0
-    """The size of the seeded values under ``keys``; 0: unknown, so a read accepts any value."""
+    """The size of the seeded values under ``keys``; 0 if it is unknown, in which case a read accepts any value."""
     tls: TlsOptions = MACHINE_CAS
     payload_kind: PayloadKind = PayloadKind.RANDOM
     access: Access = CONFMANS_ACCESS
@@ -113,10 +113,12 @@ class RunPlan:
 
     @property
     def wait_s(self) -> tuple[float, float]:
+        """The minimum and maximum think time between a user's requests."""
         return self.workload.think_s
 
     @property
     def writes_to(self) -> Reads:
+        """Which nodes get the writes, given the routing, the target and the system."""
         if self.routing is not Routing.HEALTHY:
             return Reads.ALL
         if self.writes is not None:
@@ -199,7 +201,7 @@ class SecondSample:
     worker_cpu: Mapping[str, float] = field(default_factory=dict)
     """CPU of each worker process, as a share of one core."""
     reads_within: tuple[tuple[float, float, int, int], ...] = ()
-    """Reads at a finer scale: (from, to, succeeded, failed) for each interval of some 50 ms in which a read ended."""
+    """Read counts as (start, end, succeeded, failed), for each interval of some 50 ms in which a read ended."""
     latencies: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
     """Successful requests by latency in µs. Must not be changed."""
     worker_wait: Mapping[str, float] = field(default_factory=dict)
@@ -207,21 +209,24 @@ class SecondSample:
     error_texts: Mapping[str, int] = field(default_factory=dict)
     operations: Mapping[OperationKind, OperationSample] = field(default_factory=dict)
     client_stall_s: float | None = None
-    """The longest wait for a success that ended in this second or still goes on (`confman_tui.load.metrics.stalls`)."""
+    """The longest time that one user waited for a successful request, among the waits that ended in this second or
+    still go on."""
     stalled: tuple[int, ...] = field(default=(), repr=False)
-    """The numbers of the users that had a client stall. Empty after `compacted`."""
+    """The numbers of the users that had a failed request or waited at least a second. Empty after `compacted`."""
     still_stalled: int = 0
     """How many stalled users are still waiting at the second's end."""
     named: Mapping[str, OperationSample] = field(default_factory=dict)
+    """A locustfile's requests by type and name, such as ``GET /config``."""
 
     def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
+        """Return the sum of this second's samples of the given kinds of operation."""
         parts = [part for kind, part in self.operations.items() if kind in kinds]
         every = len(parts) == len(self.operations)
         latencies = self.latencies if every else merged_latencies(part.latencies for part in parts)
         return OperationSample(sum(part.ok for part in parts), sum(part.failed for part in parts), latencies=latencies)
 
     def compacted(self) -> SecondSample:
-        """Return a smaller copy for memory, without the per-operation latencies that files and thresholds need."""
+        """Return a copy that takes less memory: it has no per-operation latencies and no list of stalled users."""
         operations = {kind: replace(part, latencies={}) for kind, part in self.operations.items()}
         named = {name: replace(part, latencies={}) for name, part in self.named.items()}
         return replace(self, stalled=(), operations=operations, named=named)
@@ -247,6 +252,7 @@ class OpeningSeconds:
     p99_us: int | None
     max_us: int | None
     left_out: bool
+    """Whether these seconds were a warm-up, which the run's totals exclude."""
     rest_rps: float
     """Successful requests per second after the opening seconds, which all ``rest_`` fields describe."""
     rest_p50_us: int | None
@@ -381,9 +387,10 @@ class RunOutcome:
     invalid: str = ""
     """Why the run did not generate the requested load (a worker died, for example); empty if it did."""
     by_node: tuple[NodeOutcome, ...] = ()
-    """Per node that received requests, by address; together they make up the run."""
+    """The totals of each node that received requests, sorted by address; they add up to the run's totals."""
     operations: Mapping[OperationKind, OperationOutcome] = field(default_factory=dict)
-    """Per operation that was sent; the read and write totals are sums of these. Empty in runs saved by 0.2.0."""
+    """The totals of each kind of operation that was sent; the read and write totals are their sums. Empty in runs saved
+    by 0.2.0."""
     client_stall_s: float | None = None
     """The longest that one user went without a success, think time excluded. None in runs saved by 0.2.0."""
     stalled_users: int = 0
@@ -402,8 +409,6 @@ class RunOutcome:
 
 @dataclass(frozen=True, slots=True)
 class EngineHealth:
-    """The engine's present state."""
-
     running: bool = False
     stopping: bool = False
     """The run starts no new requests and waits for those in flight."""

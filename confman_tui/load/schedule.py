@@ -25,7 +25,7 @@ from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 
 MAX_DEFAULT_USERS = 256
 BACKLOG_GRACE_S = 0.01
-"""Requests that became due less than this ago are about to begin, and do not count as backlog."""
+"""A request that has been due for less than this long is about to begin, and does not count as backlog."""
 _TOLERANCE_S = 5e-7
 """Tolerance when comparing due times: seconds since the epoch are exact to 0.24 µs."""
 
@@ -41,8 +41,8 @@ def _period(rate: float) -> float:
 
 
 class _RateSegment:
-    """Requests that are due at one rate: number k, from 0, at ``base + k * period``. Due times are multiplied, not
-    summed: at 100,000 a second, each addition to an epoch time would be off by 0.1 %."""
+    """A series of requests at one rate: request k, counted from 0, is due at ``base + k * period``. Due times are
+    multiplied, not summed: at 100,000 a second, each addition to an epoch time would be off by 0.1 %."""
 
     __slots__ = ("base", "count", "period")
 
@@ -57,6 +57,7 @@ class _RateSegment:
             self.count = max(0, ceil((until - base - _TOLERANCE_S) / period))
 
     def due_by(self, at: float) -> float:
+        """Return how many of the segment's requests are due by the time ``at``."""
         return 0 if at < self.base else min(self.count, floor((at - self.base + _TOLERANCE_S) / self.period) + 1)
 
 
@@ -64,13 +65,12 @@ class Schedule:
     """Hands an open loop's requests to users when they are due. Used on the users' thread only."""
 
     def __init__(self, rate: float, clock: Clock = now) -> None:
-        """``rate`` is in requests per second; 0: none is due."""
+        """``rate`` is in requests per second; at a rate of 0, no request is ever due."""
         self.rate = rate
         self._clock = clock
         self._until = inf
         self._segments: deque[_RateSegment] = deque()
         self._index = 0
-        """How many requests of the first segment were taken."""
         self._claimed_count = 0
         self._started_count = 0
         self._max_late_s = 0.0
@@ -80,7 +80,8 @@ class Schedule:
         self._closed = False
 
     def begin(self, at: float, until: float = inf) -> None:
-        """Make requests due from ``at`` to ``until``. Otherwise the first `take_due` begins the schedule."""
+        """Start the schedule, with requests due from ``at`` to ``until``. If this is not called, the first `take_due`
+        starts it."""
         self._until = until
         self._segments = deque((_RateSegment(at, _period(self.rate), until),))
 
@@ -187,7 +188,8 @@ class Schedule:
             last.count = last.due_by(at)
 
     def not_started(self, at: float) -> int:
-        """Return how many requests due by ``at`` have not begun, less the last `BACKLOG_GRACE_S` while running."""
+        """Return how many requests that were due by ``at`` have not begun. Until the schedule ends, those that became
+        due within the last `BACKLOG_GRACE_S` are not counted."""
         horizon = at if at >= self._until else at - BACKLOG_GRACE_S
         due = sum(segment.due_by(horizon) for segment in self._segments)
         return max(0, int(due) - self._index) + self._claimed_count - self._started_count

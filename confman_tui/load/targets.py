@@ -17,12 +17,13 @@ class Targets:
     leader: str | None = None
     """Base URL of the leader, or None while none is known."""
     ready: tuple[str, ...] = ()
+    """The nodes that currently serve reads."""
     last_leader: str | None = None
     """The last known leader: writers keep trying it while there is none."""
     nodes: tuple[str, ...] = ()
-    """Every node in the order in which users are assigned, the endpoint first."""
+    """Every node, in the order in which users are assigned to them, beginning with the configured endpoint."""
     others: dict[str, str] = field(default_factory=dict)
-    """Maps the aliases that appear in redirects to ``nodes``."""
+    """Maps each alternative address that appears in redirects to its node in ``nodes``."""
     followers: tuple[str, ...] = field(init=False)
 
     def __post_init__(self) -> None:
@@ -30,7 +31,8 @@ class Targets:
         object.__setattr__(self, "followers", tuple(node for node in self.nodes if node != leading))
 
     def for_leader(self, index: int) -> str | None:
-        """Return the leader or else the last one, so that an outage shows as failures; None without any node."""
+        """Return the leader or else the last known leader, so that an outage shows as failures. If none was ever known,
+        return any node, or None without one."""
         return self.leader or self.last_leader or self.for_any(index)
 
     def for_any(self, index: int) -> str | None:
@@ -43,6 +45,7 @@ class Targets:
         return self.ready[index % len(self.ready)] if self.ready else None
 
     def for_endpoint(self, index: int) -> str | None:
+        """Return the first configured node, whatever the user number; None without any node."""
         return self.nodes[0] if self.nodes else self.for_any(index)
 
     def for_follower(self, index: int) -> str | None:
@@ -87,7 +90,8 @@ class TargetBoard:
         nodes: tuple[str, ...] = (),
         others: Mapping[str, str] = NO_ALIASES,
     ) -> None:
-        """Replace the targets. ``nodes`` are the configured nodes, the endpoint first; empty: all seen so far."""
+        """Replace the targets. ``nodes`` are the configured nodes in order; if empty, all nodes seen so far are used.
+        ``others`` maps alternative addresses to nodes."""
         old = self.current
         seen = tuple(dict.fromkeys((*(nodes or old.nodes), *ready, *((leader,) if leader else ()))))
         if (old.leader, old.ready, old.nodes, old.others) != (leader, ready, seen, others):

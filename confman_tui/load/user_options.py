@@ -14,7 +14,8 @@ from confman_tui.load.transport.node_socket import ClientOptions
 
 
 def apply_plan(user: Any, shared: RunContext) -> None:
-    """Set a user's timeout and TLS context, unless its locustfile has. Call it before Locust makes its client."""
+    """Set a user's timeout from the run's plan, except under the ``locust`` command, and its TLS context unless its
+    class defines one. Call it before Locust creates the user's client."""
     if not shared.stock:
         user.network_timeout, user.insecure = shared.plan.request_timeout_s, shared.plan.tls.insecure
     if user.ssl_context_factory is None:

@@ -50,7 +50,7 @@ READ_NAME = LOCUST_ROWS[OperationKind.GET][1]
 WRITE_NAME = LOCUST_ROWS[OperationKind.PUT][1]
 NETWORK_TIMEOUT_S = REQUEST_TIMEOUT_S
 MAX_REDIRECTS = 2
-"""For subclasses that let Locust's own client follow redirects."""
+"""The redirect limit for subclasses that let Locust's own client follow redirects."""
 PAUSE_S = (0.1, 0.25)
 """The minimum and maximum back-off after a failed request."""
 _TARGET_CHECK_EVERY_S = 0.02
@@ -63,7 +63,8 @@ _CAUSES_WITH_SERVER_TEXT = frozenset((Cause.OTHER, Cause.ERROR_STATUS, Cause.RED
 
 
 class ConfmanUser(FastHttpUser):
-    """Sends the run's workload or, under the stock command, gets and puts in the class's proportion."""
+    """A user that sends the run's workload. Under the ``locust`` command it sends reads and writes according to
+    `write_share` instead."""
 
     abstract = True
     host = "http://127.0.0.1:6100"
@@ -79,6 +80,7 @@ class ConfmanUser(FastHttpUser):
 
     def __init__(self, environment: Any) -> None:
         shared = context.context_of(environment)
+        """The state that all users of the run share."""
         if shared is None:
             raise UsageError("The users have no context: neither a run of this program nor BENCH_ variables.")
         apply_plan(self, shared)
@@ -91,11 +93,12 @@ class ConfmanUser(FastHttpUser):
         self.node = ""
         """The base URL that the request was sent to first."""
         self.write: Mutation | None = None
+        """The write request that is in flight, if any."""
         self.begun = 0.0
         """When the request began, by `time.perf_counter`."""
         self.failure: RequestFailure | None = None
         self.due = self.late_s = 0.0
-        """Open loop: when the request was due, and how much later it began."""
+        """Open loop: ``due`` is when the request was due, and ``late_s`` how many seconds later it began."""
         self._back_off_s = 0.0
         """The back-off after the latest request, if that failed. It counts towards the think time."""
         self._waiter: Any = None
@@ -124,8 +127,8 @@ class ConfmanUser(FastHttpUser):
         return think_s if self.failure is None else max(0.0, think_s - self._back_off_s)
 
     def stop(self, force: bool = False) -> bool:
-        """End this user; without ``force`` never in mid-request. Locust kills a user between requests, but a user
-        without think time may have begun the next one by then, which would be sent but not counted."""
+        """End this user. Without ``force``, its current request finishes first: Locust kills a user between requests,
+        but one without think time may have begun the next request by then, which would be sent but not counted."""
         if force or not locust_hacks.has_begun(self):
             return bool(super().stop(force))
         locust_hacks.stop_after_task(self)

@@ -10,16 +10,19 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import Poll
 
 LEADER_REPORT_MAX_AGE_S = 1.5
-"""How long one member's report of the leader counts while other members respond."""
+"""How long a member's report of who leads stays valid while the load balancer sends the polls to other members."""
 _MIN_MEMBER_SWITCHES = 2
-"""One switch to another member is not enough: two restarted pods may have swapped their addresses."""
+"""How often the responding member must change before an endpoint counts as a load balancer. Once is not enough: two
+restarted pods may have swapped their addresses."""
 
 
 class BalancerDetector:
-    """Detects a load balancer, gateway or proxy by its changing responders, and rewrites its polls as a proxy's."""
+    """Detects that an endpoint is a load balancer, gateway or proxy because different members respond at it, and marks
+    its polls as coming from a proxy."""
 
     def __init__(self, membership: Membership) -> None:
         self.endpoints = set(membership.balancers)
+        """The endpoints that are known to be load balancers."""
         self._responder: dict[str, str] = {}
         self._switches = Counter[str]()
         self._recent: dict[tuple[str, str], Poll] = {}

@@ -64,7 +64,7 @@ class Observer:
     scrapes = 0
     polling_fast = False
     run_probe_s = 0.0
-    """`SetWriteLogging.probe_s` for the next run."""
+    """Seconds between probe writes during the next run if it reports no writes of its own; 0 for none."""
     _probing = _logging_writes = _closed = _began = False
     _fast_since = _fast_total_s = _logging_since = _spawned_at = 0.0
     _crash_error = _registers_run_id = ""
@@ -248,12 +248,14 @@ class Observer:
                 await self._probe_stopped.wait()
 
     def is_retired_probe_key(self, key: str) -> bool:
+        """Return whether this session's probe made the key and, between runs, no longer writes it."""
         present = self._run_ids[-1] if self._run_ids else ""
         return any(key.startswith(key_prefix(run_id)) for run_id in self._run_ids) and key != idle_key(present)
 
     # -- registers
 
     def start_registers(self, run_id: str) -> None:
+        """Start the workload that writes and reads a few keys (registers) to check consistency."""
         self._registers_run_id = run_id
         self._send(StartRegisters(run_id))
 

@@ -1,4 +1,5 @@
-"""Checks that each member serves a linearizable read, and whether one without a status still responds."""
+"""Checks that each member serves a linearizable read, and whether a member whose status poll timed out still responds
+to other requests."""
 
 from __future__ import annotations
 
@@ -36,7 +37,9 @@ class _EndpointChecks:
     began: float = -inf
     ended: float = -inf
     reported: MemberCheck | None = None
+    """The check result that was last attached to a poll."""
     requests: int = 0
+    """The number of check requests sent since the last poll."""
     task: asyncio.Task[None] | None = None
 
 
@@ -59,7 +62,8 @@ class MemberChecker:
         self._checks: defaultdict[str, _EndpointChecks] = defaultdict(_EndpointChecks)
 
     def attach(self, poll: Poll) -> Poll:
-        """Add the latest check that had ended before the poll was sent, so that the status is never the older one."""
+        """Return the poll with the result of the latest check. A successful poll gets only a check that had ended
+        before the poll was sent, so that the check is never newer than the polled status."""
         checks = self._checks[poll.node]
         if checks.ended <= poll.sent or poll.kind is not PollKind.ANSWER:
             checks.reported = checks.latest
@@ -99,7 +103,8 @@ class MemberChecker:
             checks.task = None
 
     async def _send_check(self, node: str, check: Sign) -> bool | None:
-        """Return whether the check passes; None after a broken connection or a timeout during a process pause."""
+        """Return whether the check passes, or None if that is unknown: the connection broke, or the timeout came while
+        this process was paused."""
         check_request, began = check.request, self._clock()
         self._checks[node].requests += 1
         request = httpx.Request(

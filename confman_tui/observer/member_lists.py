@@ -17,7 +17,8 @@ READ_INTERVAL_S: Final = 1.0
 
 
 class MemberLists:
-    """Starts a request when a poll finds it due, and attaches the result to the following polls."""
+    """Requests a member's list of voters when a poll shows that this is due, and attaches the list to that member's
+    later polls."""
 
     def __init__(self, client: ClusterClient) -> None:
         self._client = client

@@ -20,7 +20,8 @@ MIN_READ_INTERVAL_S = 1.0
 MIN_POLLS_PER_READ = 4
 """The member list is read at most once in this many polls of a node."""
 UNREADABLE_EVERY_S = 30.0
-"""The interval while the member list has never been readable: a server may log each denied request."""
+"""The time between attempts while the member list has never been readable. It is long because a server may log each
+denied request."""
 
 
 class MemberTracker:
@@ -53,8 +54,8 @@ class MemberTracker:
         self._reading: asyncio.Task[None] | None = None
 
     def filter_poll(self, poll: Poll) -> Poll:
-        """Return the poll, or a failed poll if a node of another cluster responded. A former voter that is now a
-        learner is reported as not ready: the cluster can't spare another voter yet."""
+        """Return the poll, or a failed poll if a node of another cluster responded. A former voter that rejoins as a
+        learner is reported as not ready, because the cluster's fault tolerance is not restored until it votes again."""
         self._responding.discard(poll.node)
         if self._system is None or poll.own_name is None:
             return poll

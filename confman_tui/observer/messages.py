@@ -24,6 +24,7 @@ class ObserverOptions:
     nodes: tuple[str, ...]
     api_key: str = field(repr=False)
     pace: WatchPace
+    """The intervals and timeouts of polling and probing."""
     run_id: str = ""
     """Distinguishes this observer's probe keys from any other's. `Observer` sets this and the next two fields."""
     clock_offset: float = 0.0
@@ -53,7 +54,8 @@ class StopProbe(msgspec.Struct, frozen=True, tag=True):
 
 
 class SetWriteLogging(msgspec.Struct, frozen=True, tag=True):
-    """Set whether probe writes get unique keys and go into the write log (``booking``), as they do during a run."""
+    """Set whether probe writes get unique keys and go into the write log, as they do during a run. ``booking`` is True
+    to turn this on."""
 
     booking: bool
     probe_s: float = 0.0
@@ -67,7 +69,7 @@ class PollFaster(msgspec.Struct, frozen=True, tag=True):
 
 
 class StartRegisters(msgspec.Struct, frozen=True, tag=True):
-    """Start to write and read registers."""
+    """Start the register workload, which writes and reads a few keys to check consistency."""
 
     run_id: str
     """Distinguishes the registers' keys and values from those of other runs."""
@@ -91,7 +93,8 @@ class EndRecoveryTracking(msgspec.Struct, frozen=True, tag=True):
 
 
 class ScrapeAll(msgspec.Struct, frozen=True, tag=True):
-    """Scrape each node now, because a run begins or has ended: its node metrics cover the time between the two."""
+    """Scrape each node's metrics now. It is sent at a run's start and end, so that the node metrics cover the whole
+    run."""
 
 
 ToObserver = (
@@ -115,8 +118,6 @@ class PollingStarted(msgspec.Struct, frozen=True, tag=True):
 
 
 class NodePolled(msgspec.Struct, frozen=True, tag=True):
-    """A poll of a node has ended."""
-
     poll: Poll
 
 
@@ -131,8 +132,6 @@ class MembersRead(msgspec.Struct, frozen=True, tag=True):
 
 
 class NodeScraped(msgspec.Struct, frozen=True, tag=True):
-    """A scrape of a node's metrics has ended."""
-
     scrape: NodeScrape
 
 
@@ -145,8 +144,6 @@ class ModeChanged(msgspec.Struct, frozen=True, tag=True):
 
 
 class ProbeWriteStarted(msgspec.Struct, frozen=True, tag=True):
-    """A probe write is being sent."""
-
     at: float
 
 

@@ -1,4 +1,5 @@
-"""Runs the register workloads in the observer's process, each with its own client, and reports their operations."""
+"""Runs the register workloads, which write and read a few keys to check consistency, in the observer's process. Each
+has its own client and reports its operations."""
 
 from __future__ import annotations
 

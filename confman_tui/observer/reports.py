@@ -18,11 +18,12 @@ from confman_tui.observer.messages import (
 )
 
 REPORT_WITHIN_S = 0.04
-"""How long a message that shows no change may wait for others."""
+"""The longest time that a message is held back to be batched with others, unless it reports a change."""
 QUIET_REPORT_WITHIN_S = 0.5
 """Replaces `REPORT_WITHIN_S` while polling is slow during a run without probe writes."""
 MAX_ACKNOWLEDGEMENT_AGE_S = 0.2
-"""The load's acknowledgements are recorded every 50 ms; if the latest is older than this, they have stopped."""
+"""The load's writes count as no longer succeeding when their latest acknowledgement is older than this.
+Acknowledgements are recorded every 50 ms."""
 RECENT_WRITES = 10
 """The stall threshold follows the latency of this many recent acknowledged probe writes."""
 
@@ -75,8 +76,9 @@ class ProbeWriteReporter:
         return max(self._last_start, self._load_write_times.started) or None
 
     def last_effective_start(self) -> float | None:
-        """Return `last_started`, but ignore the load's writes while none is acknowledged: users that keep trying a dead
-        leader must not keep the probe from finding the new leader."""
+        """Return when the latest write of the probe or the load started, or None. The load's writes are ignored while
+        none is acknowledged: users that keep trying a dead leader must not keep the probe from finding the new
+        leader."""
         load_succeeds = self._clock() - self._load_write_times.acknowledged < MAX_ACKNOWLEDGEMENT_AGE_S
         return max(self._last_start, self._load_write_times.started if load_succeeds else 0.0) or None
 

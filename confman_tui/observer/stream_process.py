@@ -26,7 +26,8 @@ from confman_tui.workloads.streams.watchers import WRITERS, Watchers
 
 _REPORT_EVERY_S = 0.25
 _START_STALL_TIMEOUT_S = 20.0
-"""The start fails after this long without a new watch or lease: longer than an election of Consul."""
+"""Start-up fails after this long without a new watch event or lease grant. This is longer than a Consul election
+takes."""
 
 
 class _StreamRunner:

@@ -7,7 +7,7 @@ from enum import StrEnum
 from math import inf
 
 ELECTION_BACK_OFF = 0.8
-"""After an election, only rates up to this share of the one that caused it are tried or counted."""
+"""Once a rate has caused an election, only rates up to this share of it are tried or counted."""
 
 
 class TrialOutcome(StrEnum):
@@ -23,10 +23,9 @@ class TrialOutcome(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Trial:
-    """One run of a capacity search, at a fixed rate."""
+    """One run of a capacity search, at a fixed ``rate`` in requests per second."""
 
     rate: int
-    """Requests per second."""
     outcome: TrialOutcome
     reason: str = ""
 
@@ -40,13 +39,13 @@ class Capacity:
     unit: str
     """``writes/s``, ``reads/s`` or ``requests/s``."""
     trials: tuple[Trial, ...] = ()
-    """In the order of the series' points."""
+    """The finished trials, in the order in which they ran."""
     next_rate: int | None = None
     """The rate of the trial in progress; None when the search is over."""
     cut_short: str = ""
     """What ended the search before it had found the cluster's limit."""
     unmet: tuple[str, ...] = ()
-    """A sentence for each failed threshold on the capacity itself."""
+    """One sentence for each failed threshold that applies to the sustainable rate, not to a single trial."""
 
     def passed_and_failed(self, rate: int) -> tuple[int, int]:
         outcomes = [one.outcome for one in self.trials if one.rate == rate and one.outcome is not TrialOutcome.VOID]
@@ -54,6 +53,7 @@ class Capacity:
         return passed, len(outcomes) - passed
 
     def pass_margin(self, rate: int) -> int:
+        """Return the number of passed trials minus the number of failed trials at this rate."""
         passed, failed = self.passed_and_failed(rate)
         return passed - failed
 
@@ -66,7 +66,7 @@ class Capacity:
 
     @property
     def failing(self) -> Trial | None:
-        """A failed trial at the lowest rate that mostly failed, or ever caused an election."""
+        """A failed trial at the lowest rate that failed more often than it passed, or that ever caused an election."""
         # The cluster is blamed only if the generator was not at fault in any trial at that rate.
         order = (TrialOutcome.ELECTION, TrialOutcome.GENERATOR, TrialOutcome.OVERLOADED)
         failed = [
@@ -78,14 +78,14 @@ class Capacity:
 
     @property
     def rps(self) -> int | None:
-        """The highest rate below `failing` that mostly passed."""
+        """The sustainable rate: the highest one below the `failing` trial's that passed more often than it failed."""
         failing = self.failing
         below = (one.rate for one in self.trials if failing is None or one.rate < failing.rate)
         return max((rate for rate in below if rate <= self.safe_rate and self.pass_margin(rate) > 0), default=None)
 
     @property
     def confirmed(self) -> bool:
-        """Whether `rps` passed twice."""
+        """Whether at least two trials passed at the sustainable rate."""
         return (rps := self.rps) is not None and self.passed_and_failed(rps)[0] >= 2
 
     @property
@@ -104,6 +104,7 @@ class Capacity:
 
     @property
     def short_sentence(self) -> str:
+        """The sustainable rate as text, without the rate that failed."""
         if (rps := self.rps) is None:
             return f"no rate was sustained at {self.objective}"
         return f"sustains {'at least ' * self.is_lower_bound}{rps:,} {self.unit} at {self.objective}"

@@ -1,8 +1,6 @@
-"""Collects the findings of a result's checks.
-
-Durability, read and downtime findings are derived from fields that every release has saved, so that old runs have them
-too and counts add up over repeats and late phantoms. Only their evidence is taken from stored findings.
-"""
+"""Collects the findings (the outcome of each check) of a scenario, drill or series. Durability, read and downtime
+findings are computed from the saved counts, so that old runs have them too and repeats add up. Only their evidence is
+taken from the saved findings."""
 
 from __future__ import annotations
 
@@ -33,7 +31,7 @@ def findings_of(*ended: AnyResult) -> tuple[Finding, ...]:
 
 
 def unexplained_reads(*ended: AnyResult) -> ReadsVerdict | None:
-    """Return the reads of the first of these runs that was not linearizable."""
+    """Return the read check's result for the first run whose reads were not linearizable; None if there is none."""
     verdicts = (run.reads_verdict for one in ended for run in _flatten_runs(one))
     return next((verdict for verdict in verdicts if verdict is not None and verdict.unexplained), None)
 
@@ -59,7 +57,7 @@ def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Fi
 
 
 def _has_recorded_writes(run: ScenarioResult) -> bool:
-    """Return whether recorded writes would have shown downtime. Beside a locustfile, only the probe's are recorded."""
+    """Return whether the run recorded writes that can reveal downtime. With a locustfile, only probe writes count."""
     return bool(run.watch and run.watch.probe_writes) if run.outcome.named else run.outcome.writes_ok > 0
 
 

@@ -13,7 +13,8 @@ NOTHING = "-"
 
 
 def iso(at: float, timespec: str = "milliseconds", first: float | None = None) -> str:
-    """Format a time as local ISO 8601. Pass a column's ``first`` time to keep its UTC offset across clock changes."""
+    """Format epoch seconds as local ISO 8601. If the time ``first`` is given, its UTC offset is used, so that all times
+    in a column have the same offset across a daylight saving change."""
     zone = datetime.fromtimestamp(at if first is None else first).astimezone().tzinfo
     return datetime.fromtimestamp(at, zone).isoformat(timespec=timespec)
 

@@ -48,7 +48,7 @@ def headline(ended: ScenarioResult | DrillEnded | RunSeries, name: str = "") -> 
 
 
 def overall_headline(results: Sequence[ScenarioResult], others: Sequence[ExitReason] = ()) -> str:
-    """Return one headline for several scenarios, no better than any of their verdicts or the reasons in ``others``."""
+    """Return one headline with the worst verdict of the scenarios. ``others`` are failures from outside them."""
     verdict, names, metrics = overall_verdict(results, others)
     if len(results) == 1 and verdict.exit_code in (*(one.code for one in verdict_of(results[0]).reasons), EXIT_OK):
         return headline(results[0])
@@ -59,7 +59,7 @@ def overall_headline(results: Sequence[ScenarioResult], others: Sequence[ExitRea
 def overall_verdict(
     results: Sequence[ScenarioResult], others: Sequence[ExitReason] = ()
 ) -> tuple[Verdict, str, list[HeadlineMetric]]:
-    """Return the verdict on all these scenarios, the names of those that decided a bad one, and their totals."""
+    """Return the combined verdict, the names of the scenarios that made it fail, and metrics over all scenarios."""
     own = {one.name: verdict_of(one) for one in results}
     reasons = [reason for one in results for reason in verdict_of(one).reasons]
     codes = {reason.code for reason in reasons}

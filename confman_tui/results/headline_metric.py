@@ -1,4 +1,4 @@
-"""One item of a headline, with its topic, so that a narrow line can choose what to shorten or leave out."""
+"""One item of a run's one-line summary. Its topic decides what is shortened or left out when space is short."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Adds late phantoms to results: refused writes that appeared after their run was verified."""
+"""Adds late phantoms to results: writes that the cluster refused, but that appeared after the run's final check."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from confman_tui.results.thresholds.evaluation import recheck_verification
 
 
 def step_stem(kind: SeriesKind, scenario: str, value: int) -> str:
-    """Return the file name stem of a series step, without the tier."""
+    """Return the base name of a series step's files, without the prefix that names the size tier."""
     return f"sweep-{scenario}-{value}" if kind is SeriesKind.ENTRIES else f"{scenario}-{kind}-{value}"
 
 

@@ -1,4 +1,4 @@
-"""All latencies of a run, as tables and graphs read them from its histogram."""
+"""Decodes a run's latency histogram for tables and graphs."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ from functools import lru_cache
 from confman_tui.load.metrics.histogram import decode_buckets
 
 _MAX_ENCODED_LENGTH = 400_000
-"""A histogram of 1 µs to 60 s has at most 17,000 buckets of a few bytes each."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,7 +19,7 @@ class Latencies:
     """Request counts by latency in µs, ascending."""
     role: str = ""
     name: str = ""
-    """As in `graphs.model.Line`."""
+    """The label of these latencies in a graph's legend; ``role`` selects the style of their line."""
 
     @classmethod
     @lru_cache(maxsize=8)

@@ -25,7 +25,7 @@ from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, Reads, Routing
 
 Measure = Literal["rps", "p50_us", "p95_us", "p99_us", "max_us"]
-"""The metrics whose spread over repeated runs is computed, by their names in files."""
+"""The name of a metric for which statistics over repeated runs are computed."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +35,6 @@ class RateChange:
     after_s: float
     """Seconds from the run's start; below 0 in its warm-up."""
     rate: float
-    """In requests per second."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,7 +60,6 @@ class Repetition:
     """The metrics of one run of a repeated scenario."""
 
     number: int
-    """Counted from 1."""
     started: float
     duration_s: float
     entries_before: int
@@ -74,10 +72,11 @@ class Repetition:
     p99_us: int | None
     max_us: int | None
     stopped_early: bool
-    """Stopped runs don't count for the spread."""
+    """Whether the run was stopped before its end, which excludes it from the statistics over the repeats."""
     client_stall_s: float | None = None
+    """The longest time that a user went without a successful request."""
     stalled_users: int = 0
-    """See `confman_tui.checks.client_stall`."""
+    """How many users had a failed request or waited for at least a second."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,15 +86,15 @@ class Change:
     measure: Measure
     before: float
     after: float
-    """Means over the runs of each side."""
+    """The mean over the new run's repeats; ``before`` is the same for the previous run."""
     change: float
     """Relative to ``before``: 0.03 is 3 % more."""
     noise: float | None
-    """The largest change within the runs' own spread, as such a share; None with one run on each side."""
+    """The largest ``change`` that run-to-run variation explains; None if neither run was repeated."""
 
     @property
     def within_noise(self) -> bool | None:
-        """Whether the change is within the runs' own spread; None if not known."""
+        """Whether run-to-run variation explains the change; None if not known."""
         return None if self.noise is None else abs(self.change) <= self.noise
 
 
@@ -118,7 +117,6 @@ class Unit(StrEnum):
     MICROSECONDS = "us"
     SECONDS = "s"
     SHARE = "share"
-    """0 to 1."""
     PER_SECOND = "per_s"
     COUNT = "count"
 
@@ -145,7 +143,7 @@ class ThresholdResult:
     value: float | None = None
     """The current value or, at the end, that of the whole run or the worst window; None if unknown."""
     why: str = ""
-    """Why it is unknown, or a remark about the value; may be empty."""
+    """Why the value is unknown, or a remark about the value; may be empty."""
     aborted: bool = False
     """Whether it ended the run (``abort``)."""
 
@@ -159,7 +157,7 @@ class CommandRun:
     """The user's command that caused or ended a fault. Times in seconds from the run's first request."""
 
     line: str
-    """Without secrets."""
+    """The command line, with secrets redacted."""
     returned_s: float | None
     """When the command exited; None if it kept running, as when it is the node's own process."""
     seen_s: float | None
@@ -174,11 +172,12 @@ class RunFault:
 
     kind: FaultKind
     node: str
-    """Base URL; empty if there was no suitable node."""
     offset_s: float
     """When it was caused, in seconds from the run's first request (of the warm-up, if there is one)."""
     by: str
+    """Who injected the fault, such as ``you``, ``drill`` or ``schedule``."""
     amount: float | None = None
+    """The delay in seconds of a ``slow`` fault, or the share of messages that ``lose`` drops."""
     step: str = ""
     """The step of the schedule (``--faults``) that caused or undid it; empty if none did."""
     planned_s: float | None = None
@@ -188,15 +187,15 @@ class RunFault:
     command: CommandRun | None = None
     """None if this program injected the fault itself."""
     effect_s: float | None = None
-    """When the fault took effect, like ``offset_s``; None if it never did, and for an undo."""
+    """When the fault took effect, in seconds from the first request; None if it never did, or if this ends a fault."""
     confirmed_by: str = ""
-    """See `FaultCycle.confirmed_by`."""
+    """What confirmed the fault's effect: ``polls`` or, where polls can't show it, ``command`` or ``program``."""
     returned_early_s: float | None = None
     """When someone else restored the node before the fault was undone."""
     recovered_s: float | None = None
     """When the node had caught up and voted again."""
     peer: str = ""
-    """See `Fault.peer`."""
+    """The node at the other end of a partition; empty for other faults."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -225,7 +224,6 @@ class NodeMetrics:
     """A node's activity during a run, from its server metrics."""
 
     node: str
-    """Base URL."""
     activity: NodeActivity
 
 
@@ -236,6 +234,7 @@ class ScenarioResult:
     name: str
     """The scenario's name with its actual number of users (``read-50u``)."""
     tier: str
+    """The name of the size preset (``--tier``), such as ``small``."""
     users: int
     duration_s: float
     """Measured, from the first user's start to the last request's end."""
@@ -244,8 +243,10 @@ class ScenarioResult:
     entries_before: int
     """Keys in the cluster before the scenario; -1 if unknown."""
     outcome: RunOutcome
+    """The request counts and latencies that the load generator measured."""
     elections: tuple[Election, ...]
     verification: Verification | None
+    """The result of reading the acknowledged writes back; None if that was not done."""
     files: tuple[str, ...]
     note: str = ""
     """Why the run ended early or is less reliable; may be empty."""
@@ -255,11 +256,11 @@ class ScenarioResult:
     warmup_s: float = 0.0
     """Seconds before the run that are left out of its metrics."""
     repeats: tuple[Repetition, ...] = ()
-    """All repeats in order, if any: ``outcome`` and ``files`` are the last's; elections and verification cover all."""
+    """All repeats in order, if any. ``outcome`` and ``files`` describe only the last repeat."""
     comparison: Comparison | None = None
     """None if there was no earlier run with the same settings."""
     generator: GeneratorUse | None = None
-    """What the generator and its machine used; None if not measured (results of stock Locust)."""
+    """The CPU use and lags of the load generator; None if not measured (results of stock Locust)."""
     watch: WatchUse | None = None
     """The polling intervals and the load that monitoring added; None if the cluster was not monitored."""
     generator_bound: GeneratorBound | None = None
@@ -268,7 +269,7 @@ class ScenarioResult:
     """How reads were spread over the nodes; None for write-only scenarios and stock Locust's results."""
     request_timeout_s: float = REQUEST_TIMEOUT_S
     scenario: str = ""
-    """The scenario's name in the catalogue, if that differs from ``name``."""
+    """The scenario's name in the list of available scenarios, if that differs from ``name``."""
     fsync: bool | None = None
     """Whether the demo cluster's nodes waited for their disks (``--demo-fsync``); None on any other cluster."""
     run_id: str = ""
@@ -284,7 +285,7 @@ class ScenarioResult:
     fault_schedule: str = ""
     """The run's fault schedule in the form of ``--faults``; empty if there was none."""
     returns: tuple[NodeRecovery, ...] = ()
-    """The node recoveries of all repeats, in order."""
+    """How each node recovered after a fault, over all repeats and in order."""
     availability: tuple[NodeAvailability, ...] = ()
     """How each configured node served reads in the last repeat; empty if unknown."""
 
@@ -303,15 +304,16 @@ class ScenarioResult:
     protocol: str = "http"
     membership_changes: tuple[Fact, ...] = ()
     findings: tuple[Finding, ...] = ()
-    """What the checks found. Front ends use `confman_tui.results.findings.findings_of`, which completes them."""
+    """The saved outcome of each check; `findings_of` adds the findings that are computed from counts."""
     workload: str = ""
-    """`Workload.description` of its workload file or preset."""
+    """A description of the workload file or preset that the run used; empty if it used none."""
     routing: Routing = Routing.HEALTHY
     is_trial: bool = False
+    """Whether the run is a step of a capacity search, where overload is not a failure."""
 
     @property
     def stall(self) -> ClientStall | None:
-        """The client stall; of repeated runs the worst."""
+        """The longest time that a user went without a successful request, over all repeats; None without a stall."""
         return worst_stall((self.outcome, *self.repeats))
 
     @property
@@ -320,18 +322,19 @@ class ScenarioResult:
 
     @property
     def aborted(self) -> bool:
-        """Whether a threshold ended the run."""
         return any(threshold.aborted for threshold in self.thresholds)
 
 
 @dataclass(frozen=True, slots=True)
 class DrillRound:
-    """One round of an election drill."""
+    """One round of a drill: a fault is injected, the election is measured, and the node recovers."""
 
     number: int
     total: int
+    """The number of rounds planned for the drill."""
     fault: Fault | None
     judged: bool
+    """Whether the round could be checked; false if it was inconclusive."""
     reason: str
     """Why the round was inconclusive (``judged`` is false); otherwise empty."""
     election: Election | None
@@ -345,22 +348,22 @@ class DrillRound:
     """The steps and cost of the node's recovery; None in drills of early versions."""
     began: float | None = None
     ended: float | None = None
-    """From the fault's request until after the recovery, in seconds since the epoch."""
+    """When the round ended, after the recovery, in epoch seconds; ``began`` is when its fault was requested."""
     was_leader: bool = True
     votes_s: float | None = None
-    """Like ``return_s``, until the node also voted again; None for a learner."""
+    """Seconds from the end of the fault until the node was a voter again; None for a learner."""
     rolling: bool = False
+    """Whether the round is part of a rolling restart."""
     downtime: tuple[float, float] | None = None
     """In a rolling restart: the round's total write downtime and its uncertainty, in seconds."""
     client_stall_s: float | None = None
+    """The longest time that a user went without a successful request."""
     stalled_users: int = 0
-    """See `confman_tui.checks.client_stall`."""
+    """How many users had a failed request or waited for at least a second."""
 
 
 @dataclass(frozen=True, slots=True)
 class DrillEnded:
-    """The result of a drill."""
-
     rounds: tuple[DrillRound, ...]
     verification: Verification | None
     verdict: str
@@ -373,10 +376,10 @@ class DrillEnded:
     findings: tuple[Finding, ...] = ()
     requests: int = 0
     failures: int = 0
-    """Requests of the drill's load, and how many failed."""
+    """How many of the drill's ``requests`` failed."""
     client_stall_s: float | None = None
     stalled_users: int = 0
-    """Measured over the drill's whole load, also between the rounds."""
+    """How many users had a failed request or waited for at least a second, during or between the rounds."""
     protocol: str = "http"
 
     @property
@@ -385,6 +388,7 @@ class DrillEnded:
 
     @property
     def rolling(self) -> bool:
+        """Whether the drill was a rolling restart."""
         return any(round_.rolling for round_ in self.rounds)
 
     @property
@@ -393,7 +397,7 @@ class DrillEnded:
 
 
 class SeriesKind(StrEnum):
-    """The value that changes between the steps."""
+    """The setting that varies between the runs of a series."""
 
     USERS = "users"
     PAYLOAD = "payload"
@@ -403,7 +407,7 @@ class SeriesKind(StrEnum):
     RATE = "rate"
     """Requests per second of an open loop."""
     CAPACITY = "capacity"
-    """Rates chosen by a search: not in order, and some more than once."""
+    """The request rate, as chosen by a capacity search: rates are not in order, and some are tried repeatedly."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,7 +9,6 @@ from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.results.formatting import seconds
 
 WEEK_S = 6 * 86_400.0
-"""Up to this age, a weekday's name is unambiguous."""
 
 
 def since_text(began: float, now: float) -> str:

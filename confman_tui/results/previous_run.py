@@ -20,7 +20,7 @@ _COMPARED: tuple[Measure, ...] = ("rps", "p50_us", "p99_us")
 
 
 class PreviousRun:
-    """The earlier run, read before the present one overwrites it."""
+    """The scenario's last result in the output folder, read before the new run overwrites it."""
 
     def __init__(self, settings: Settings, scenario: str) -> None:
         self._runs = settings.output_dir / RUNS

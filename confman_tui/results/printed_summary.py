@@ -23,6 +23,7 @@ class CommandOutput(NamedTuple):
     document: Callable[[], dict[str, Any]]
     summary: Callable[[], str]
     runs: Sequence[ScenarioResult] = ()
+    """The results of the scenarios that the command ran."""
 
 
 def runs_summary(
@@ -55,7 +56,7 @@ def drill_summary(ended: DrillEnded, load: ScenarioResult | None, *, verbose: bo
 
 
 def _outside_failure_lines(series: Sequence[RunSeries], others: Sequence[ExitReason]) -> list[str]:
-    """Return a first line for failures outside the series, which their own verdicts would hide."""
+    """Return a verdict line for failures in ``others`` that no series reports; empty if there are none."""
     known = {reason.code for one in series for reason in verdict_of(one).reasons}
     verdict = verdict_from_reasons(reason for reason in others if reason.code not in known)
     return [f"{verdict_prefix(verdict)}: results so far"] if verdict.exit_code else []

@@ -26,7 +26,7 @@ _SUMMARY = "_summary.json"
 @dataclass(frozen=True, slots=True)
 class FolderResults:
     results: tuple[ScenarioResult, ...]
-    """Sorted by tier, then in the catalogue's order."""
+    """Sorted by size tier, then in the order in which the scenarios are listed."""
     cluster: dict[str, Any]
     """Nodes, leader and term of the newest summary; empty when there is none."""
     problems: tuple[str, ...]

@@ -10,7 +10,7 @@ from typing import Self
 from confman_tui.load.run_model import Cause, SecondSample
 
 STALLED_SAMPLE_S = 1.5
-"""A sample that lasted at least this long comes from a load that stalled, and covers the seconds it missed."""
+"""A sample normally lasts one second. One at least this long means that the load generator stalled."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +34,7 @@ class SecondsBucket:
     max_us: int | None
     scenario: str = ""
     covers_stall: bool = False
-    """If true, the load stalled, and it is unknown when within the bucket its requests ended."""
+    """Whether the load generator stalled, so that it is unknown when in the bucket the requests ended."""
 
     @property
     def ok_rate(self) -> float:
@@ -45,7 +45,7 @@ class SecondsBucket:
         return sum(self.failed.values())
 
     def worst_failures(self) -> dict[Cause, float]:
-        """Return the worst second's failures, split among causes in the whole bucket's proportions."""
+        """Return the failures of the worst second by cause, estimated from each cause's share in the whole bucket."""
         share = self.failed_max / max(self.failures, 1) or 1 / self.seconds
         return {cause: count * share for cause, count in self.failed.items()}
 

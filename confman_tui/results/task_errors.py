@@ -11,7 +11,7 @@ UNVERIFIED = "only probe and canary writes: the locustfile's own writes are not 
 
 
 def locustfile_finding(outcome: RunOutcome) -> Finding:
-    """Fail a run whose file raised an exception or set an exit code, as Locust does."""
+    """Return the finding on the locustfile: failed if it raised an exception or set an exit code, as in Locust."""
     count = sum(error.count for error in outcome.task_errors)
     metrics: dict[str, int | float | str | None] = {"exceptions": count}
     notes = [

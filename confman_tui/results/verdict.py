@@ -60,7 +60,7 @@ _LEGACY_SHORT_REASONS = {
     " s was broken in ": "unavailable too long",
     "the program was ended while it ran": "interrupted",
 }
-"""Short reasons by a fragment of the full text, since releases up to 0.2.0 saved none or a wrong one."""
+"""Maps a fragment of a reason's full text to its short form, which releases up to 0.2.0 omitted or saved wrongly."""
 _LABELS = {
     "marked": "passed with warnings",
     "not judged": "inconclusive",
@@ -86,6 +86,7 @@ class Verdict:
     reasons: tuple[ExitReason, ...] = ()
     """Most severe first. Reasons with exit code 0 are warnings."""
     is_trial: bool = False
+    """Whether the run is a step of a capacity search, where overload is not a failure."""
 
     @property
     def exit_code(self) -> int:
@@ -120,7 +121,6 @@ def short_reason(reason: ExitReason) -> str:
 
 
 def bare_text(reason: ExitReason) -> str:
-    """Return a reason's text without the prefix that is part of a drill's stored reasons."""
     return reason.text.removeprefix(f"{DRILL_NAME}: ")
 
 
@@ -171,7 +171,7 @@ def durability_reasons(verification: Verification) -> Iterator[ExitReason]:
 
 
 def trial_reasons(result: ScenarioResult) -> list[ExitReason]:
-    """Return a trial's reasons that count for the search; overload does not, since that is the search's purpose."""
+    """Return the failures of one trial that also fail its capacity search. Overload is expected, so it is left out."""
     expected = [EXIT_OK, *OVERLOAD_CODES]
     expected += [EXIT_INCONCLUSIVE] * (result.outcome.requests == result.outcome.failures)
     return [reason for reason in verdict_of(result).reasons if reason.code not in expected]
@@ -206,7 +206,7 @@ def _series_reasons(series: RunSeries) -> Iterator[ExitReason]:
 
 
 def drill_load_reasons(load: ScenarioResult) -> list[ExitReason]:
-    """Return the reasons of a drill's load that count for the drill."""
+    """Return the failures and warnings of a drill's background load that also apply to the drill itself."""
     # a locustfile can fail while the rounds, which the probe measures, pass
     of_locustfile = any(finding.check == LOCUSTFILE for finding in load.findings)
     found = [one for one in verdict_of(load).reasons if of_locustfile or one.code != EXIT_NO_SUCCESS]

@@ -25,7 +25,7 @@ class SessionCommands(Protocol):
         """Stop the current activity and drop the queued scenarios. Seeding goes on if scenarios were queued for it."""
 
     def choose_tier(self, tier: str) -> None:
-        """Remove the current tier's data and seed the given tier."""
+        """Remove the data of the current tier (a named data set size) and seed the given tier."""
 
     def override(
         self,
@@ -65,7 +65,7 @@ class SessionCommands(Protocol):
         """Report the TUI's event-loop lag for the run's files; called about once a second."""
 
     def confirm_seeding(self, volume: Volume) -> None:
-        """Confirm the volume of `ConfirmationNeeded`, and restart the activity that needed it."""
+        """Confirm the amount of data that `ConfirmationNeeded` asked about, and restart the activity that seeds it."""
 
     def remove_leftovers(self) -> None:
         """Remove the data of earlier runs that did not clean up."""
@@ -83,10 +83,11 @@ class SessionCommands(Protocol):
         """Return what a fault would do, or raise FaultRefusedError. Blocks for 0.1 s or more to find a process."""
 
     def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
-        """Return the plan of a drill with all its commands. Blocks and raises as `preview_fault` does."""
+        """Return what a drill (repeated faults under load) would do. Blocks and raises as `preview_fault` does."""
 
     def cause_fault(self, kind: FaultKind, node: str, peer: str = "") -> None:
-        """Cause a fault, confirmed where `preview_fault` requires that; ``peer``: the other end of a partition."""
+        """Inject a fault. The caller must have asked the user first if `preview_fault` requires confirmation. ``peer``
+        is the node at the other end of a partition."""
 
     def revive(self) -> None:
         """Resume, heal or restart every node that this program faulted, and demo nodes that exited by themselves."""
@@ -95,7 +96,7 @@ class SessionCommands(Protocol):
         """Start a drill with these values of ``--fault`` and ``--rounds``."""
 
     def quit(self) -> None:
-        """Stop everything, clean up, end the demo cluster; ``PhaseChanged(CLOSED)`` is the end."""
+        """Stop everything, clean up and end the demo cluster. The last event is ``PhaseChanged(CLOSED)``."""
 
     def leftover_data_text(self) -> str:
         """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""

@@ -94,8 +94,8 @@ class EventLine:
 
 
 def line_of(event: Event, name: NodeNamer, known: Collection[float], now: float) -> EventLine | None:
-    """Return the event's log line; None for samples, progress and gauges. ``name`` formats a node. ``known`` has the
-    origins of elections already logged. ``now`` is for events without a time."""
+    """Return the event's log line; None for samples, progress and periodic readings. ``name`` formats a node's name.
+    ``known`` holds the start times of the elections already logged. ``now`` is the time for events that have none."""
     match event:
         case FactObserved(fact):
             return _fact_line(fact, name)
@@ -241,7 +241,7 @@ def election_level(election: Election) -> Level:
 
 
 def _node_recovery_line(recovery: NodeRecovery, name: NodeNamer) -> EventLine | None:
-    """Return a line on the recovery's steps or, once it is over, on its cost to clients, if any."""
+    """Return a line that lists the steps of a node's recovery or, once that is over, its effect on clients, if any."""
     node, at = name(recovery.node), recovery.at + (recovery.total_s or 0.0)
     if recovery.over:
         cost = recovery_cost_text(recovery)

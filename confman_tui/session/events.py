@@ -38,7 +38,7 @@ class Phase(StrEnum):
     STARTING = "starting"
     FINDING = "finding"
     GATHERING = "gathering"
-    """Starting workers, or waiting for those from elsewhere."""
+    """Starting the load's worker processes, or waiting for remote workers to connect."""
     OFFLINE = "offline"
     """No cluster, no leader, or rejected credentials: waits for the user to retry (never in headless runs)."""
     SEEDING = "seeding"
@@ -70,13 +70,14 @@ class PhaseChanged:
 
 @dataclass(frozen=True, slots=True)
 class WatchModeChanged:
-    """Fast polling began (``alert``) or ended."""
+    """Fast polling of the nodes began (``alert`` is true) or ended."""
 
     alert: bool
     at: float
     reason: str
     """Why fast polling began: the first sign of trouble."""
     pace: WatchPace
+    """The configured intervals of polls and probe writes."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,6 +151,7 @@ class RateChanged:
     at: float
     rate: float
     before: float
+    """The previous rate, in requests per second."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -168,7 +170,7 @@ class SampleRecorded:
 
 @dataclass(frozen=True, slots=True)
 class ThresholdsChanged:
-    """The state of a run's thresholds, if it has any: emitted at its start and after each second with a change."""
+    """The state of a run's thresholds, if it has any. Emitted at the run's start, and whenever the state changes."""
 
     scenario: str
     at: float
@@ -179,18 +181,19 @@ class ThresholdsChanged:
 
 @dataclass(frozen=True, slots=True)
 class GeneratorWatched:
-    """The load generator's and the machine's CPU use in the last second. A gauge: only the newest counts."""
+    """The load generator's and the machine's CPU use in the last second. Each event replaces the previous one."""
 
     sample: GeneratorSample
 
 
 @dataclass(frozen=True, slots=True)
 class GeneratorLimitReached:
-    """This program, not the cluster, has been the limit of a run for 3 s. Once per run."""
+    """This program, not the cluster, has limited a run's throughput for 3 s. Emitted at most once per run."""
 
     scenario: str
     at: float
     bound: GeneratorBound
+    """Since when and why the load generator limits the run."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -219,20 +222,21 @@ class VerificationEnded:
 
 @dataclass(frozen=True, slots=True)
 class LateWritesFound:
-    """Late phantoms: rejected writes that were absent when their run was verified, but are present now."""
+    """Writes that the cluster rejected, and that were absent when their run was verified, have appeared since."""
 
     scenario: str
     at: float
     keys: tuple[BrokenKey, ...]
-    """At least one."""
+    """The keys of these writes; there is at least one."""
 
 
 @dataclass(frozen=True, slots=True)
 class RegistersRead:
-    """The register reads since the last such event (``--check-reads``); about twice a second."""
+    """The reads of the stale-read check's test keys (registers) since the last such event; about twice a second."""
 
     counts: tuple[tuple[float, int, int, int], ...]
-    """(slot start, fresh, stale, failed) for each 50 ms slot in which reads began, in order."""
+    """(slot's start time, fresh reads, stale reads, failed reads) for each 50 ms slot in which reads began, in
+    order."""
     at: float
     oldest: StaleRead | None = None
     """The stale read with the greatest age; None if there was none."""
@@ -242,13 +246,15 @@ class RegistersRead:
 
 @dataclass(frozen=True, slots=True)
 class CheckEnded:
+    """One of a run's checks has finished; ``finding`` is its result."""
+
     scenario: str
     finding: Finding
 
 
 @dataclass(frozen=True, slots=True)
 class ReadsJudged:
-    """What runs saved by 0.2.0 and earlier have in place of a `CheckEnded` for reads."""
+    """The result of the stale-read check in runs saved by 0.2.0 and earlier; later versions emit `CheckEnded`."""
 
     scenario: str
     verdict: ReadsVerdict
@@ -273,13 +279,14 @@ class SeriesEnded:
 
 @dataclass(frozen=True, slots=True)
 class SweepRefused:
-    """A sweep is impossible, because the cluster already has more keys than all requested sizes."""
+    """A sweep over key counts is impossible, because the cluster already has more keys than every requested count."""
 
     held: int
     """The number of keys on the cluster."""
     seeded: int
     """How many of these keys are seeded, and so remain after a reset."""
     largest: int
+    """The largest key count that was requested."""
     at: float
 
 
@@ -301,13 +308,15 @@ class ConfigurationChanged:
     """Tier, payload, users or duration for the next runs changed, or the cluster was found."""
 
     tier: str
+    """The name of the data set size."""
     namespaces: int
     keys_per_namespace: int
     payload_bytes: int
     users: int | None
-    """Overrides for the next runs; None: the scenario's own."""
+    """The number of users for the next runs; None: the scenario's default."""
     duration_s: float | None
     entry: str
+    """The endpoint that gets the first user (``--host``)."""
     nodes: tuple[str, ...]
     demo: bool
     faults: tuple[FaultKind, ...] = ()
@@ -327,14 +336,14 @@ class ConfigurationChanged:
     system: str = ""
     """The system, with its version if the nodes report it: ``etcd 3.5.16``. Empty: unknown."""
     rate_steps: tuple[int, ...] = ()
-    """The rates of a series; empty: no such series."""
+    """The request rate of each step of a series; empty if the rate is not varied."""
     routing: str | None = None
-    """None: the scenario's own."""
+    """How requests are distributed among the nodes; None: the scenario's default."""
     keepalive_s: float = KEEPALIVE_S
     rtt_ms: int = 0
     """The round-trip time added between the demo cluster's nodes (``--demo-rtt``)."""
     election_timeout_ms: tuple[int, int] | None = None
-    """The range that the demo cluster's nodes use; None on any other cluster."""
+    """The (minimum, maximum) election timeout of the demo cluster's nodes; None on any other cluster."""
     heartbeat_ms: int | None = None
     unsupported: tuple[str, ...] = ()
     """The built-in scenarios and presets for which this system's API lacks an operation."""
@@ -348,7 +357,7 @@ class NoticeGiven:
     text: str
     at: float
     calls_for: int = 0
-    """The exit code that it causes, unless something worse happens; 0: none."""
+    """The exit code that this notice causes, unless something worse happens; 0 if it causes none."""
     node: str = ""
     """The base URL of the node that exited by itself, if the notice is about that; else empty."""
     word: str = ""

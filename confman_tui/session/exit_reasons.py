@@ -21,7 +21,7 @@ class ExitReasons:
         self._reasons: dict[ExitReason, bool] = {}
         """Each reason once, and whether it was already printed."""
         self._repeated: list[ExitReason] = []
-        """The reasons of the repeated runs in progress, whose verdict the next of them replaces."""
+        """When a scenario is repeated, each run's verdict covers all repeats so far and so replaces these reasons."""
 
     @property
     def code(self) -> int:
@@ -36,6 +36,7 @@ class ExitReasons:
             self.add(reason.code, reason.text, printed=printed)
 
     def code_with(self, *codes: int) -> int:
+        """Return the exit code that would result if these codes were added to the reasons."""
         return exit_code_of((*self._reasons, *(ExitReason(code, "") for code in codes)))
 
     def add(self, code: int, text: str, *, printed: bool = False) -> None:
@@ -76,7 +77,7 @@ class ExitReasons:
             self._reasons.setdefault(reason, False)
 
     def lines(self) -> list[str]:
-        """Return a line for each reason, the decisive one first; none if all were already printed."""
+        """Return a line for each reason, first the one that decides the exit code; none if all were already printed."""
         if all(self._reasons.values()):
             return []
         ordered = sorted(self._reasons, key=lambda reason: EXIT_ORDER.index(reason.code))

@@ -48,14 +48,16 @@ STOP_WITHIN_S = 3.5
 STOP_ON_QUIT_WITHIN_S = 0.7
 """Replaces `STOP_WITHIN_S` when the program ends, because the outcome of the requests no longer matters."""
 CLEAN_KEY_BY_KEY_WITHIN_S = 86_400.0
-"""Time limit for deleting keys one by one, which takes as long as writing them did. A stall ends it earlier."""
+"""The time limit of the cleanup if keys must be deleted one by one, which takes as long as writing them did. The
+cleanup ends earlier if it makes no progress."""
 CLEAN_WITHIN_S = 60.0
 STOP_PROBE_ON_QUIT_WITHIN_S = 0.7
 
 
 class Session:
-    """Owns the cluster connection, data and load engine, for one activity at a time on one event loop. `stop` ends the
-    activity, `interrupt` ends it for good, `close` cleans up and may be called at any time."""
+    """Owns the cluster connection, the data and the load engine, and runs one activity at a time on one event loop.
+    `stop` ends the current activity, `interrupt` also prevents further ones, and `close` cleans up and may be called at
+    any time."""
 
     def __init__(
         self,
@@ -81,7 +83,7 @@ class Session:
         self.stop_verifying = asyncio.Event()
         """Set when verification must end: a stopped run is still verified, until the next stop."""
         self.ending = asyncio.Event()
-        """Set by `interrupt` or `close`."""
+        """Set when the program is exiting, by `interrupt` or `close`."""
         self.is_open = False
         """Whether a cluster was found, and its credentials accepted."""
         self.results: tuple[ScenarioResult, ...] = ()
@@ -89,9 +91,11 @@ class Session:
         self.series: tuple[RunSeries, ...] = ()
         self.drill: DrillEnded | None = None
         self.drill_load: ScenarioResult | None = None
+        """The result of the load that ran during the latest drill."""
         self.leaving = asyncio.Event()
-        """Set only by `interrupt`, when the user quits."""
+        """Set when the user quits (`interrupt`), but not when the program ends normally."""
         self.late_check: LateCheck | None = None
+        """Re-reads rejected writes to find any that were applied later; None before connecting."""
         self.saver = RunSaver(self)
         self.confirmed_bytes = 0
         """How many bytes the user has agreed to seed into each node."""
@@ -112,7 +116,7 @@ class Session:
         self.show(event)
 
     def show(self, event: Event) -> None:
-        """Send an event to the front end, and record it."""
+        """Send an event to the front end and record it, without affecting the exit code."""
         if self.run is not None:
             self.run.record_event(event)
         self._sink(event)
@@ -282,7 +286,8 @@ class Session:
         return cluster
 
     async def require_agreement(self) -> None:
-        """Raise UsageError if members contradict each other. Call it before writing; equal data is not hashed again."""
+        """Raise UsageError if the members contradict each other, for example in their data hashes. Call it before
+        writing. Once the hashes were found equal, they are not compared again."""
         cluster = self.cluster
         if cluster.demo is not None or self.settings.read_only or signs_of(cluster.system) is None:
             return
@@ -319,7 +324,8 @@ class Session:
                 raise
 
     def check_volume(self, **changes: Any) -> None:
-        """Raise UnconfirmedVolumeError if the settings, with these changes, would seed more than is confirmed."""
+        """Raise UnconfirmedVolumeError if the settings, with these changes, would seed more data than the user
+        confirmed."""
         volume.check(replace(self.settings, **changes), self.confirmed_bytes)
 
     async def seed(self) -> None:
@@ -337,7 +343,8 @@ class Session:
             await dataset.seed()
 
     async def seed_if_needed(self) -> None:
-        """Seed the data unless it is there. On a user's cluster this is the first write, so refusals come before."""
+        """Seed the data unless it is there. On a user's cluster this is the first write, so run all safety checks
+        before it."""
         if not self.cluster.dataset.seeded and not self.interrupted:
             await self.seed()
 
@@ -406,7 +413,8 @@ class Session:
             self.is_open = False
 
     async def check_late_writes(self) -> None:
-        """Re-read all rejected writes before the data is removed, and add late phantoms to the results and files."""
+        """Re-read all rejected writes before the data is removed; any that were applied after all are added to the
+        results and files."""
         if self.late_check is not None:
             await self.late_check.at_end(self.settings.late_s)
 

@@ -244,8 +244,9 @@ class SessionThread:
                 loop.call_soon_threadsafe(quit_event.set)
 
     def abandon(self, within_s: float) -> None:
-        """Resume paused nodes and end the demo cluster at once. After ``within_s``, the resume guard and the nodes
-        themselves, which exit with this program, do the rest."""
+        """Resume paused nodes and end the demo cluster at once, waiting at most ``within_s`` for that. Anything left
+        undone happens when this program exits: a helper process resumes the nodes, and demo nodes exit by
+        themselves."""
         session = self._session
         if session is not None:
             # on another thread, because a search for processes may hold the fault injector's lock

@@ -24,6 +24,7 @@ class ParsedCommandLine:
     """``bench`` (no subcommand), or one of `SUBCOMMANDS`."""
     flags: Flags
     help_keys: bool = False
+    """Whether ``--help-keys`` was given, which lists the TUI's key bindings."""
     words: tuple[str, ...] = ()
     """The command's positional arguments."""
     help_thresholds: bool = False
@@ -61,7 +62,7 @@ _FLAG_SYNONYMS = {
     **dict.fromkeys(("endpoint", "servers", "url", "urls"), "nodes"),
     **dict.fromkeys(("val-size", "value-size"), "payload"),
 }
-"""This program's flags by their names in other load generators, for hints."""
+"""Maps the flag names of other load generators to this program's flags, for "did you mean" hints."""
 
 
 def parse(argv: Sequence[str]) -> ParsedCommandLine:

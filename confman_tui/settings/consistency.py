@@ -106,7 +106,8 @@ def _resolve_read_only(draft: Draft) -> None:
 
 
 def _resolve_workload(draft: Draft) -> None:
-    """Load ``--workload``. It follows scenarios named by the same source; otherwise the higher rank wins."""
+    """Load ``--workload`` as a scenario. If scenarios come from the same source (flags, environment or file), it runs
+    after them. Otherwise the source with the higher precedence decides what runs."""
     source, draft.values["workload_scenario"] = draft.values["workload"], None
     if source is None or draft.command not in BY_NAME["workload"].commands:
         return
@@ -182,7 +183,8 @@ def _resolve_drill_load(draft: Draft) -> None:
 
 
 def _resolve_cluster(draft: Draft) -> None:
-    """Choose between the demo and a named cluster by the rank of their sources; equal ranks are an error."""
+    """Choose between the demo and a cluster given by address. The setting whose source has the higher precedence wins;
+    if both come from the same source, raise UsageError."""
     if draft.command == DEMO:
         draft.values["demo"] = True
         return
@@ -239,7 +241,8 @@ def _resolve_demo_system(draft: Draft) -> None:
 
 
 def _needs_relay(draft: Draft) -> bool:
-    """Return whether the demo's etcd needs the relay, which costs CPU: only for an RTT or possible link faults."""
+    """Return whether the demo's etcd peers must talk through a TCP proxy. It costs CPU, so it is used only to add
+    latency or if network faults may be injected."""
     values = draft.values
     if values["system"] != ETCD.facts.name or not (values["demo"] or draft.command == BENCH):
         return False

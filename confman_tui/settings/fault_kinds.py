@@ -17,13 +17,13 @@ class FaultKind(StrEnum):
     RESUME = "resume"
     """SIGCONT."""
     ISOLATE = "isolate"
-    """Its Raft links are cut, its HTTP stays up (on the demo cluster, or by command)."""
+    """The node's Raft links are cut, but it still serves HTTP (on the demo cluster, or by command)."""
     HEAL = "heal"
     RESTART = "restart"
     MUTE = "mute"
-    """Its messages to other nodes are lost, theirs arrive; its HTTP stays up (demo cluster only)."""
+    """The node's outgoing Raft messages are lost, but incoming ones arrive and it serves HTTP (demo cluster only)."""
     DEAFEN = "deafen"
-    """Other nodes' messages to it are lost, its own arrive; its HTTP stays up (demo cluster only)."""
+    """The node's incoming Raft messages are lost, but its own arrive and it serves HTTP (demo cluster only)."""
     SLOW = "slow"
     """Each message that it sends to another node is late (demo cluster only)."""
     LOSE = "lose"
@@ -53,7 +53,7 @@ COMMON_FAULTS = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, FaultKind.S
 """Kinds offered in dialogs; the others are only available by name (``--fault``, ``--faults``)."""
 ONE_WAY = (FaultKind.MUTE, FaultKind.DEAFEN)
 DEGRADES_LINKS = (FaultKind.SLOW, FaultKind.LOSE)
-"""Kinds with an amount. They impair a node but leave it in the cluster."""
+"""Kinds that take an amount (a delay or a share of lost messages). They impair a node but leave it in the cluster."""
 DROPS_MESSAGES = (*ONE_WAY, FaultKind.LOSE)
 """Kinds that need access to single Raft messages."""
 REMOVES_NODE = (*COMMON_FAULTS, *ONE_WAY)

@@ -23,7 +23,7 @@ from confman_tui.systems import ETCD
 SIGNALS: Final = {FaultKind.KILL: "KILL", FaultKind.STOP: "TERM", FaultKind.PAUSE: "STOP", FaultKind.RESUME: "CONT"}
 """The value of ``{signal}`` for each kind."""
 FAULT_CMD_KINDS: Final = tuple(map(FaultKind, ("kill", "restart", "pause", "resume", "isolate", "heal", "stop")))
-"""What ``--fault-cmd`` can do. A partition needs a command of its own."""
+"""The kinds of faults that ``--fault-cmd`` can inject or undo. A partition needs a command of its own."""
 _KINDS_WITH_CMD_FLAG: Final = (*FAULT_CMD_KINDS, FaultKind.PARTITION)
 FLAGS: Final = ("fault-cmd", *(f"{kind}-cmd" for kind in _KINDS_WITH_CMD_FLAG))
 REQUIRED_UNDO: Final = {kind: UNDONE_BY[kind] for kind in (FaultKind.PAUSE, FaultKind.PARTITION, FaultKind.ISOLATE)}
@@ -86,9 +86,10 @@ class CommandTarget:
 
 @dataclass(frozen=True, slots=True)
 class FaultMeans:
-    """How faults are caused and undone on a cluster."""
+    """The ways in which faults can be injected and undone on a cluster: by the demo, by signals or by commands."""
 
     demo: bool = False
+    """Whether it is the demo cluster, on which this program injects faults itself."""
     signals: bool = False
     """Whether processes of this machine may be killed and paused."""
     commands: Mapping[FaultKind, str] = field(default_factory=dict)
@@ -156,8 +157,8 @@ class FaultMeans:
     def command_line(
         self, kind: FaultKind, target: CommandTarget, peer: CommandTarget | None = None
     ) -> tuple[str, ...]:
-        """Return the command for a node; ``peer`` is the other end of a partition. Raise ValueError, continuing a
-        sentence about the node, if a needed name is unknown or unsafe."""
+        """Return the command for a node; ``peer`` is the other end of a partition. Raise ValueError if a needed name is
+        unknown or unsafe. The error's text is meant to follow the node's name."""
         peers = {} if peer is None else self._placeholders(kind, peer, "peer_")
         return self._fill_placeholders(kind, self._placeholders(kind, target, "") | peers)
 

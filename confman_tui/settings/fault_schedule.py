@@ -42,7 +42,7 @@ _MIN_S_PER_RANDOM_FAULT = 1.0
 @dataclass(frozen=True, slots=True)
 class FaultStep:
     verb: str
-    """A `FaultKind` of `ALL_FAULTS`, or `REVIVE`."""
+    """What the step does: the name of a fault, such as ``kill``, or ``revive``, which undoes faults."""
     target: str
     """`LEADER`, `FOLLOWER`, `MAJORITY`, ``node:2`` (from 1 on, in the order of the nodes), or `ALL` for a revival."""
     at_s: float
@@ -56,7 +56,7 @@ class FaultStep:
 
     @property
     def kind(self) -> FaultKind | None:
-        """The kind of fault; None for a revival."""
+        """The kind of fault; None for a ``revive`` step."""
         return None if self.verb == REVIVE else FaultKind(self.verb)
 
     @property
@@ -66,6 +66,7 @@ class FaultStep:
 
     @property
     def number(self) -> int | None:
+        """The N of a ``node:N`` target; None for any other target."""
         return int(self.target.removeprefix(NODE)) if self.target.startswith(NODE) else None
 
     @property
@@ -225,7 +226,8 @@ def _format_node_count(count: int) -> str:
 
 
 def _check_quorum(schedule: Schedule, nodes: int) -> None:
-    """Check that faults that are never undone leave a majority, counting each role target as another node."""
+    """Raise ScheduleError unless a majority survives the faults that are never undone. Each ``leader`` or ``follower``
+    target is assumed to hit a different node."""
     lasting: list[FaultStep] = []
     for number, step in enumerate(schedule):
         if step.kind is None:

@@ -87,7 +87,7 @@ _COMMON_FLAGS = {
     CAPACITY: ("demo", "nodes", "scenario", "workload", "threshold", "step", "max-rate", "workers", "label", "json"),
     SWEEP: ("demo", "nodes", "api-key", "entries", "payload", "duration", "repeat", "label", "json"),
 }
-"""The settings that ``--help`` shows for commands with many, in this order."""
+"""For commands with many flags: the settings that the short ``--help`` shows, in this order."""
 _SHORT_HELP = {
     "nodes": "your cluster's endpoints",
     "api-key": "API key or token; prefer CONFMAN_BENCH_API_KEY",
@@ -113,7 +113,6 @@ _MANUAL_TOPIC_BY_COMMAND = {
     CHECK: "checks",
 }
 _FLAG_WIDTH = 26
-"""Width of the flags' column; the text of a longer flag starts on the next line."""
 
 
 def help_text(command: str, *, everything: bool = False) -> str:

@@ -6,14 +6,13 @@ from enum import StrEnum
 
 
 class PayloadKind(StrEnum):
-    """A kind of values; stores and networks that compress treat them differently."""
-
     RANDOM = "random"
-    """Base64 text of new random bits for each value: compression only undoes the base64 (a quarter)."""
+    """Base64 text of new random bits for each value. Compression saves only the quarter that base64 adds."""
     JSON = "json"
     """JSON that looks like configuration and differs from write to write: zlib compresses it to a third to a fifth."""
     SAME = "same"
-    """One value for all writes of a run, as in the original suite: a store that compresses needs almost no space."""
+    """One value for all writes of a run, as in Confman's own benchmarks. A store that compresses needs almost no
+    space."""
 
 
 KIND_TEXT = {

@@ -26,6 +26,7 @@ __all__ = ["Flags", "ResolvedSettings", "check_keys", "from_fields", "resolve"]
 class ResolvedSettings:
     settings: Settings
     origins: Mapping[str, Origin]
+    """Where each setting's value came from, by setting name."""
     config_file: Path | None
     """The settings file's path; it need not exist."""
 
@@ -85,8 +86,8 @@ def resolve(
 
 
 def from_fields(texts: Mapping[str, str]) -> Settings:
-    """Build settings from a dialog's texts by setting name; an empty text means the default. Raise ValueError with the
-    command line's message, without the flags' dashes."""
+    """Build settings from a dialog's input fields, given as text by setting name. An empty text means the default.
+    Raise ValueError with the message that the command line would give, with ``--`` removed from flag names."""
     try:
         return resolve(BENCH, {name: text for name, text in texts.items() if text.strip()}, {}).settings
     except UsageError as error:

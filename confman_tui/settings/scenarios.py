@@ -1,4 +1,4 @@
-"""The built-in scenarios and presets. The first six are the original Confman suite and its stress run."""
+"""The built-in scenarios and preset workloads. The first six scenarios reproduce Confman's own benchmarks."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Reads(StrEnum):
     ALL = "all"
     """Users are spread over the nodes in turn, starting at ``--host``. Their writes go to the same node."""
     ENTRY = "entry"
-    """All requests go to the ``--host`` endpoint, writes too, as in the original suite."""
+    """All requests go to the ``--host`` endpoint, writes too, as in Confman's own benchmarks."""
     LEADER = "leader"
     """All requests go to the current leader, writes too."""
     FOLLOWERS = "followers"
@@ -53,7 +53,7 @@ SWEEP_SCENARIOS = ("read-1u", "write-1u")
 
 @dataclass(frozen=True, slots=True, init=False)
 class Scenario:
-    """One scenario of the catalogue. A new one needs no change elsewhere."""
+    """A named load to benchmark: how many users send which workload, to which nodes and for how long."""
 
     key: str
     """The key that starts the scenario in the TUI."""
@@ -81,7 +81,8 @@ class Scenario:
         workload: Workload | None = None,
         rate: float | None = None,
     ) -> None:
-        """Create a scenario. ``write_share`` and ``wait_s`` are short for a ``workload`` of gets and puts."""
+        """Create a scenario. Instead of a ``workload``, pass ``write_share`` (the fraction of puts; the rest are gets)
+        and ``wait_s`` (the shortest and longest think time)."""
         if workload is None or write_share is not None:
             workload = Workload.put_get(write_share or 0.0, workload.think_s if workload else (0.0, 0.0))
         if wait_s is not None:
@@ -141,7 +142,8 @@ _KUBERNETES = Workload(
     routing="round-robin",
     name="kubernetes",
 )
-"""Modelled on 30 s of a Kubernetes 1.34 control plane's etcd requests. Sizes: events, leases, configmaps."""
+"""Modelled on 30 s of a Kubernetes 1.34 control plane's etcd requests. The three value sizes are those of events,
+leases and ConfigMaps."""
 PRESETS: tuple[Scenario, ...] = (
     _ycsb("ycsb-a", 50, 50),
     _ycsb("ycsb-b", 95, 5),
@@ -154,7 +156,6 @@ def names() -> tuple[str, ...]:
 
 
 def by_name(name: str) -> Scenario:
-    """Return the built-in scenario or preset of that name, or raise KeyError."""
     for scenario in (*CATALOGUE, *PRESETS):
         if scenario.name == name:
             return scenario
@@ -170,7 +171,8 @@ GROUPS: dict[str, tuple[str, ...]] = {
     "all": tuple(scenario.name for scenario in CATALOGUE if scenario.in_suite),
     "suite6": ("write-1u", "write-10u", "write-stress-10u", "read-1u", "read-10u", "mixed-10u"),
 }
-"""Named lists of scenarios: the default scenarios, and the list in the original suite's newer script."""
+"""Names that ``--scenario`` accepts for several scenarios: ``all`` for the defaults, and ``suite6`` for the six in
+Confman's own benchmark script."""
 
 
 def suite() -> tuple[Scenario, ...]:

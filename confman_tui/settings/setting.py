@@ -68,9 +68,11 @@ class Setting:
     metavar: str
     """The placeholder of the value in ``--help``; empty for a switch."""
     group: str
+    """The heading under which ``--help`` lists it."""
     commands: frozenset[str]
     parse: Callable[[str], Any]
-    """Parses the text; raises ValueError with the end of a sentence."""
+    """Parses the text. On bad input it raises ValueError with a message that can follow the setting's name ("must be
+    …")."""
     default: str | None
     """The default as text; None: not set."""
     help: str
@@ -80,9 +82,10 @@ class Setting:
     many: bool = False
     """May be given several times; the value is then a tuple."""
     listed: bool = False
-    """One value with commas; the settings file may hold an array instead."""
+    """Whether the value is a comma-separated list, which the settings file may also give as an array."""
     by_scenario: bool = False
-    """Whether the settings file may have a table instead, with a value or an array per scenario name or ``all``."""
+    """Whether the settings file may give different values per scenario, in a table keyed by scenario name or
+    ``all``."""
     flag_only: bool = False
     """Only a flag can set it, because it applies to one invocation."""
     secret: bool = False
@@ -91,7 +94,7 @@ class Setting:
     env_only: bool = False
     """Only the environment sets it: other users can read a flag, and a file persists too long."""
     in_file: bool = False
-    """With ``env_only``: the settings file may set it, too."""
+    """Whether the settings file may set it although it is ``env_only``."""
 
     def parts(self, text: str) -> list[str]:
         """Split a text at the commas between values; in thresholds, not at decimal commas or within braces."""
@@ -107,6 +110,7 @@ class Setting:
 
     @property
     def switch(self) -> bool:
+        """Whether it is an on/off flag that takes no value."""
         return not self.metavar
 
 

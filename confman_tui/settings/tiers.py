@@ -11,12 +11,12 @@ NAMESPACE_PREFIX: Final = "bench-"
 PROBE_NAMESPACE: Final = "bench-probe"
 REGISTER_NAMESPACE: Final = "bench-registers"
 SHARED_NAMESPACES: Final = (PROBE_NAMESPACE, REGISTER_NAMESPACE)
-"""Namespaces shared by programs on all tiers, each with its own keys."""
+"""Namespaces that all running benchmarks share, whatever their tier. Each benchmark uses its own keys in them."""
 
 
 @dataclass(frozen=True, slots=True)
 class Tier:
-    """A size of the seeded data."""
+    """A named data set size: how many namespaces and keys are seeded before a run."""
 
     name: str
     namespaces: int
@@ -67,7 +67,7 @@ def split_tier_prefix(name: str) -> tuple[str, str] | None:
 
 
 def owner_namespace(tier: str) -> str:
-    """Return the namespace in which running benchmarks claim a tier."""
+    """Return the namespace in which a running benchmark records that it is using this tier's data."""
     return f"bench-{tier}-owner"
 
 
@@ -79,10 +79,11 @@ class WorkloadNamespaces(NamedTuple):
     """The namespaces of a workload's own keys, which are separate from the tier's seeded data."""
 
     items: str
+    """The namespace of the keys that the workload gets, overwrites and deletes."""
     listed: str
-    """The keys that ``list`` reads: Confman can only list a whole namespace."""
+    """The namespace of the keys that ``list`` reads. It is separate because Confman can only list a whole namespace."""
     counters: str
-    """The keys of ``cas``, which no other operation may change."""
+    """The namespace of the compare-and-swap counters, which no other operation may change."""
 
 
 def workload_namespaces(tier: str) -> WorkloadNamespaces:

@@ -11,13 +11,12 @@ from confman_tui.settings.tiers import TIERS
 from confman_tui.settings.values import format_size
 
 MAX_UNCONFIRMED_BYTES = 2 * 1024**3
-"""The limit per node: four times the size of the largest tier."""
+"""The most that seeding may write per node without the user's confirmation: four times the largest built-in data
+set."""
 
 
 @dataclass(frozen=True, slots=True)
 class Volume:
-    """The number and size of the values that seeding writes."""
-
     entries: int
     value_bytes: int
 
@@ -52,7 +51,8 @@ def peak_volume(settings: Settings) -> Volume:
 
 
 def check(settings: Settings, confirmed_bytes: int = 0) -> None:
-    """Raise UnconfirmedVolumeError if seeding exceeds the limit and what was confirmed in the TUI or by ``--yes``."""
+    """Raise UnconfirmedVolumeError if seeding would write more than both `MAX_UNCONFIRMED_BYTES` and
+    ``confirmed_bytes``, unless ``--yes`` or ``--read-only`` is set."""
     volume = peak_volume(settings)
     if volume.size > max(MAX_UNCONFIRMED_BYTES, confirmed_bytes) and not (settings.yes or settings.read_only):
         raise UnconfirmedVolumeError(volume)

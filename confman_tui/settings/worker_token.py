@@ -12,7 +12,8 @@ VARIABLE = "CONFMAN_BENCH_WORKER_TOKEN"
 MIN_BYTES = 16
 _MAX_CHARS = 1024
 _MIN_DISTINCT_BYTES = 8
-"""16 random bytes have fewer distinct values only once in 10 ** 10 times; a repeated word always has."""
+"""A token with fewer distinct byte values is rejected as not random. For 16 random bytes, that happens once in 10 ** 10
+times."""
 _REQUIREMENT_TEXT = (
     "must be at least 128 random bits: 32 or more hex digits (`openssl rand -hex 16`), or as much in base64 "
     "(`openssl rand -base64 24`)"

@@ -15,7 +15,8 @@ MAX_WATCHERS = 1000
 MAX_LEASES = 10_000
 MAX_SEEDED_BYTES = 512 * MB
 MAX_LISTED_VALUE = 32 * KB
-"""A list is one response, and Confman leaves values of 64 KB out of it."""
+"""The largest value size in bytes for a workload with list operations. A list is a single response, from which Confman
+omits values of 64 KB."""
 MIN_UNIQUE_VALUE = 16
 """The minimum size in bytes at which each written value can be unique."""
 
@@ -41,8 +42,6 @@ _KINDS_NEEDING_KEYS = (OperationKind.GET, OperationKind.OVERWRITE, OperationKind
 
 
 class Distribution(StrEnum):
-    """How requests choose among the workload's keys."""
-
     UNIFORM = "uniform"
     ZIPFIAN = "zipfian"
     """A few keys get most requests, as in YCSB."""
@@ -59,11 +58,12 @@ class Workload:
     """Number of keys that are created for the run. 0: none, and reads go to the tier's seeded keys."""
     distribution: Distribution = Distribution.UNIFORM
     value_sizes: tuple[tuple[int, float], ...] = ()
-    """(bytes, weight) of the written values. Empty: ``--payload``."""
+    """The sizes of written values, as (bytes, weight) pairs. If empty, ``--payload`` gives the size."""
     watchers: int = 0
+    """The number of watches that stay open during the run."""
     leases: int = 0
     lease_ttl_s: float | None = None
-    """None: the system's default."""
+    """The time to live of each lease; None: the system's default."""
     routing: str | None = None
     """A value of ``--routing``, used unless that option is given. None: the option's default."""
     prefers_grpc: bool = True
@@ -99,6 +99,7 @@ class Workload:
         return not (self.write_share or self.keys or self.watchers or self.leases)
 
     def sizes(self, payload_bytes: int) -> dict[int, float]:
+        """Return the weight of each value size in bytes; ``payload_bytes`` if none is specified."""
         return dict(self.value_sizes) or {payload_bytes: 1.0}
 
     def mean_bytes(self, payload_bytes: int) -> int:

@@ -13,7 +13,7 @@ from confman_tui.systems.vault import Vault
 CONFMAN: Final[System] = Confman()
 ETCD: Final[System] = Etcd()
 SYSTEMS: Final = Systems(CONFMAN, ETCD, Consul(), from_plugin("vault", Vault, {}))
-"""The systems by `Access.system`; Confman is the default."""
+"""All systems, keyed by the reference that `Access.system` holds. Confman is the default."""
 CONFMANS_ACCESS: Final = Access()
 
 

@@ -7,7 +7,7 @@ from typing import NamedTuple, Protocol, runtime_checkable
 from confman_tui.systems.interface import Request
 
 MALFORMED = (ValueError, KeyError, TypeError, IndexError, AttributeError, OverflowError, RecursionError)
-"""What the parsers of `Swaps` may raise for a response of another form."""
+"""The exceptions that the parsers of `Swaps` may raise for a malformed response."""
 
 
 class Versioned(NamedTuple):
@@ -22,7 +22,7 @@ class Swap(NamedTuple):
 
     swapped: bool
     current: Versioned | None
-    """After a swap, the new revision. After a conflict, what the key holds, or None if the system does not say."""
+    """The new revision after a successful swap. After a conflict, the key's current state, or None if not reported."""
 
 
 @runtime_checkable
@@ -44,7 +44,7 @@ FUTURE_REVISION = 10**15
 
 @runtime_checkable
 class LimitsValues(Protocol):
-    """A system whose `Facts.largest_value` is only the default of a server setting."""
+    """A system whose value size limit is configurable on the server, so `Facts.largest_value` is only a default."""
 
     def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
-        """Build a put or compare-and-swap that tests the size limit, with no effect: it expects `FUTURE_REVISION`."""
+        """Build a write that tests the size limit without changing data, as it is conditional on `FUTURE_REVISION`."""

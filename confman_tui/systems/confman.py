@@ -60,8 +60,6 @@ _MEANING_BY_TITLE: Final = {
 
 
 class Confman:
-    """The `System` for Confman."""
-
     facts = Facts(
         name="confman",
         title="Confman",
@@ -172,11 +170,12 @@ class Confman:
         return Request("PUT", namespace_path(namespace), body.encode(), _WRITE_HEADERS)
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
-        """Build a delete request. Keys written into a namespace that does not exist survive its deletion."""
+        """Build a request that deletes a key or a namespace. Keys of a namespace that was never created are not
+        deleted."""
         return Request("DELETE", namespace_path(namespace) if key is None else entry_path(namespace, key))
 
     def is_deleted(self, body: bytes) -> bool:
-        """Return False: Confman confirms a `delete` with 204, so a 200 comes from something else."""
+        """Return False, because Confman confirms a deletion with status 204, so a 200 response is not from Confman."""
         return False
 
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
@@ -233,7 +232,8 @@ class _Writer:
 
 
 class _Read:
-    """Reads one key. A response is checked by its expected first bytes (0.2 µs), and parsed only if they differ."""
+    """Reads one key. `is_in` checks a response by its expected first bytes (0.2 µs), and parses it only if they
+    differ."""
 
     __slots__ = ("_head", "_key", "_known", "_namespace", "_quote_at", "request")
 

@@ -17,11 +17,11 @@ COMMITS: Final = "entries_commit_count_total"
 DELETED: Final = "entries_deleted_bytes"
 
 RESPONSES: Final = "response_time_milliseconds"
-"""Other nodes' response times, labelled by `PEER` and `MESSAGE`."""
+"""The histogram of the other nodes' response times, with the labels `PEER` and `MESSAGE`."""
 PEER: Final = "dotnext_raft_client_address"
 MESSAGE: Final = "dotnext_raft_client_message"
 APPEND: Final = "AppendEntries"
 PRE_VOTE: Final = "PreVote"
 
 BUCKETS_MS: Final = (0, 5, 10, 25, 50, 75, 100, 250, 500, 750, 1000, 2500, 5000, 7500, 10000)
-"""Upper bounds of a histogram's buckets, except for the last one, which has none."""
+"""The upper bounds of the histogram buckets. A final bucket without an upper bound follows them."""

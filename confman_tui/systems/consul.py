@@ -53,7 +53,8 @@ _AGENT_RETRIES: Final = 4
 _REFRESH_EVERY_POLLS: Final = 40
 """Term and voting status are re-read after this many polls without a change."""
 _EARLY_REFRESH_POLLS: Final = (1, 3, 7, 15)
-"""Extra polls at which they are re-read: a restarted server learns only later that it has lost its vote."""
+"""The term and voting status are also re-read at these poll counts, since a restarted server learns late that it has
+lost its vote."""
 
 _OUTCOME_BY_STATUS: Final = {
     200: Outcome(Meaning.DONE, False),
@@ -269,13 +270,15 @@ class Consul:
         return Request("PUT", "/v1/txn", json.dumps([{"KV": swap}]).encode())
 
     def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
-        """Build a write without effect. A transaction's limit applies to its body, in which the value is base64."""
+        """Build a write that tests the size limit and changes nothing. A transaction's limit includes base64
+        overhead."""
         if cas:
             return self.swap(namespace, key, FUTURE_REVISION, value)
         return Request("PUT", f"{_path(f'{namespace}/{key}')}?cas={FUTURE_REVISION}", value.encode())
 
     def swap_result(self, body: bytes) -> Swap:
-        """Parse a swap's response. The status is no help: a missing permission is a 409, like a conflict."""
+        """Parse a compare-and-swap response from its body, since status 409 can mean a conflict or a missing
+        permission."""
         agent = json.loads(body)
         if agent["Errors"] and agent["Errors"][0]["What"].endswith("index is stale"):
             return Swap(False, None)
@@ -404,7 +407,7 @@ class _Writer:
 
 
 class _Read:
-    """Reads one key. A response is first searched for the key and value as bytes, which is cheaper than parsing."""
+    """Reads one key. `is_in` checks that a response has the expected key and value, by a byte search before parsing."""
 
     __slots__ = ("_encoded", "_head", "_key", "_known", "request")
 

@@ -1,4 +1,4 @@
-"""Consul's health data, and the default limit of its autopilot."""
+"""Reads Consul's health data, and defines its health checks and the replication lag limit of its autopilot."""
 
 from __future__ import annotations
 

@@ -44,14 +44,15 @@ _T = TypeVar("_T")
 
 _JSON: Final = {"Content-Type": "application/json"}
 _REQUIRE_LEADER_HEADERS: Final = {**_JSON, "Grpc-Metadata-Hasleader": "true"}
-"""A leaderless node then fails at once instead of after 7 s. Not for serializable reads or the status."""
+"""With these headers, a node without a leader fails a request at once instead of after 7 s. Serializable reads and
+status requests are sent without them."""
 _LINEARIZABLE: Final = "linearizable"
 _SERIALIZABLE: Final = "serializable"
 _MAX_ERROR_BYTES: Final = 64 * 1024
 _PAGE_SIZE: Final = 500
-"""Limited because a node builds each page in memory."""
+"""The number of keys with values per page. It is small because a node builds each page in memory."""
 _KEYS_ONLY_PAGE_SIZE: Final = 10_000
-"""A node walks the whole range for each page, so pages must be few."""
+"""The number of keys per page without values. It is large because a node scans the whole range for each page."""
 _STATUS_DENIED: Final = "permission denied; it needs a --user, and in some etcd versions one with the root role"
 _SIZE_ADVICE: Final = "use smaller values, or raise etcd's --max-request-bytes"
 _RESPONSE_START: Final = b'{"header":{'
@@ -193,7 +194,8 @@ class Etcd:
         return {**common, "Authorization": secret} if secret else common
 
     def login(self, account: Account) -> Request | None:
-        """Build a login: a Raft write of 80 ms. The token is valid on all nodes, but each expires it separately."""
+        """Build a login request, which takes about 80 ms. Its token is valid on all nodes, but expires on each
+        separately."""
         body = json.dumps({"name": account.user, "password": account.password}).encode()
         return Request("POST", "/v3/auth/authenticate", body, _JSON)
 
@@ -321,7 +323,7 @@ class _Writer:
 
 
 class _Read:
-    """Reads one key. A response is first searched for the key and value as bytes, which is cheaper than parsing."""
+    """Reads one key. `is_in` checks that a response has the expected key and value, by a byte search before parsing."""
 
     __slots__ = ("_encoded", "_head", "_key", "_known", "request")
 
@@ -437,7 +439,7 @@ def _json_object_or_empty(body: bytes | None) -> dict[str, Any]:
 
 
 def _error_message(response: dict[str, Any]) -> str:
-    """Return an error's message, which version 3.4 calls ``error`` and a streaming call nests there."""
+    """Return an error's message. etcd 3.4 puts it in the field ``error``, and streaming calls nest it in that field."""
     if isinstance(response.get("error"), dict):
         response = response["error"]
     return line(response.get("message") or response.get("error"), 100).removeprefix("etcdserver: ")

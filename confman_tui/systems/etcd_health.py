@@ -64,7 +64,7 @@ def _parse_hashkv(body: bytes) -> tuple[int, int]:
 
 _JSON: Final = {"Content-Type": "application/json"}
 _COUNT_UNUSED_KEY: Final = b'{"key":"YmVuY2gtaGVhbHRoLWNoZWNr","count_only":true}'
-"""The key is ``bench-health-check``."""
+"""The body of a request that counts the unused key ``bench-health-check``."""
 SIGNS: Final = Signs(
     serves=Sign(Request("POST", "/v3/kv/range", _COUNT_UNUSED_KEY, _JSON), _quorum_read_succeeded),
     serves_without_status=Sign(Request("GET", "/health"), _healthy),

@@ -14,7 +14,7 @@ class Method(NamedTuple):
     messages: str
     """The common prefix of its ``…Request`` and ``…Response`` message names."""
     streaming: bool = False
-    """Whether it returns any number of messages. The gateway sends each as a line ``{"result": ...}``."""
+    """Whether the method returns a stream of messages. The JSON gateway sends each as a line ``{"result": ...}``."""
 
 
 PACKAGE: Final = "etcdserverpb"

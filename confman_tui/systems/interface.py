@@ -17,7 +17,7 @@ HTTP, GRPC = "http", "grpc"
 """The protocols. Requests are always written as HTTP; `confman_tui.clients.grpc` translates those of etcd."""
 
 BATCH_ENTRIES, BATCH_BYTES = 64, 256 * 1024
-"""The largest batch that every system with transactions accepts."""
+"""The most entries and bytes per batch that every system with transactions accepts."""
 
 
 class Meaning(StrEnum):
@@ -36,8 +36,9 @@ class Meaning(StrEnum):
     BUSY = "busy"
     """The node is overloaded: retry later."""
     FULL = "full"
+    """The cluster's storage quota is used up."""
     LOGIN = "login"
-    """API key or token: missing, wrong or expired. With a user, log in again and repeat the request."""
+    """The API key or token is missing, wrong or expired. A client with a password should log in again and retry."""
     FORBIDDEN = "forbidden"
     REJECTED = "rejected"
     FOREIGN = "foreign"
@@ -45,12 +46,10 @@ class Meaning(StrEnum):
 
 
 UNKNOWN_CLIENT = (Meaning.LOGIN, Meaning.FORBIDDEN)
-"""The ways a request without credentials is refused; with a client certificate, it is FORBIDDEN."""
+"""How a server refuses a request without credentials. With a client certificate, the refusal is FORBIDDEN."""
 
 
 class Outcome(NamedTuple):
-    """The outcome of a request according to its response."""
-
     meaning: Meaning
     not_done: bool
     """True if a write was certainly not applied and never will be. Otherwise a failed write is indeterminate."""
@@ -83,7 +82,7 @@ class Entry:
 
 @dataclass(frozen=True, slots=True)
 class Account:
-    """A user of a system that has tokens (`System.login`)."""
+    """The credentials of a user who logs in to get a token (`System.login`)."""
 
     user: str
     password: str = field(repr=False)
@@ -100,7 +99,7 @@ class Access:
     """How to talk to a cluster, apart from its addresses and API key. Can be sent to other processes."""
 
     system: str = "confman"
-    """The system's reference in `confman_tui.systems.registry`."""
+    """The system's name or plug-in file with any options, as `confman_tui.systems.registry` resolves it."""
     account: Account | None = None
     consistency: str = ""
     """The read consistency: one of `Facts.consistencies`, or empty for the system's default."""
@@ -118,7 +117,7 @@ class Status:
     leader: str | None
     """The leader, as nodes name each other: by base URL or by member ID."""
     member: str | None = None
-    """The name under which others name this node as `leader`; None where they use its address."""
+    """This node's ID, as other nodes report it in `leader`; None if they use its address."""
     version: str = ""
     identity: tuple[str, ...] = field(default=(), compare=False)
     """The cluster's ID or, without one, its members' IDs: nodes of one cluster share at least one. Empty: unknown."""
@@ -127,9 +126,9 @@ class Status:
     proxy: bool = False
     """Whether it only forwards requests to the members. It then knows no term."""
     connection_limit: int | None = field(default=None, compare=False)
-    """Connections that it accepts from one address; 0: any number; None: it does not say."""
+    """The most connections that the node accepts from one address; 0 for no limit, None if it is not reported."""
     vitals: Vitals | None = field(default=None, compare=False)
-    """None if the system has none, or this status is remembered from an earlier response."""
+    """Health data such as log indexes and database size; None if the system has none or this status is cached."""
     detail: str = ""
     """The node's reason for not being ready, if it gives one."""
 
@@ -220,19 +219,20 @@ class Facts:
     remarks: Mapping[int, str] = field(default_factory=dict)
     """Caveats on a run's results, by the minimum size of written values in bytes; 0: for every run."""
     compresses: bool = False
-    """Whether `largest_value` counts after compression."""
+    """Whether the system compresses values, so that `largest_value` applies to the compressed size."""
     stale_reads: Mapping[str, str] = field(default_factory=dict, kw_only=True)
-    """By consistency (empty if there is no choice): why reads may be stale, or empty if they are promised to be
-    linearizable. For a consistency that is left out, the promise is reported as unknown."""
+    """Maps each read consistency to the reason why its reads may be stale, or to an empty string if they are
+    linearizable. The key is empty if there is no choice. The guarantee of a missing consistency is unknown."""
     after_cleaning: str = ""
     """Text that says what remains in the cluster after all keys were deleted."""
     advice: Mapping[Meaning, str] = field(default_factory=dict)
     """What the user can do about a refused request, worded to follow a colon."""
     advice_by_reason: Mapping[str, str] = field(default_factory=dict)
-    """Advice by part of the server's reason; takes precedence over `advice`."""
+    """Advice for the user, keyed by a substring of the server's error message. It takes precedence over `advice`."""
     connection_limit: int = 0
     """Connections that a node accepts from one address by default; 0: any number."""
     connection_limit_setting: str = ""
+    """The name of the server setting that changes `connection_limit`."""
     protocols: Mapping[str, str] = field(default_factory=dict)
     """What each protocol is called in results, where there is a choice."""
 
@@ -251,15 +251,16 @@ class Facts:
     transfers_leadership: bool = False
     """Whether a leader can hand over to a follower, on request or when it shuts down."""
     lists_keys: bool = True
+    """Whether the system can list the keys of a namespace."""
     is_plugin: bool = False
-    """Whether it is a `confman_tui.plugin.Plugin`, for which not even a 200 is assumed to be a success."""
+    """Whether the system is a `confman_tui.plugin.Plugin`, which must classify every response, even a 200."""
 
 
 class Series(NamedTuple):
     """Selects one metric from a node's Prometheus text."""
 
     name: str
-    """The prefix of its lines; more may follow before a histogram's ``_sum``."""
+    """The metric name, matched as a prefix of each line, so that it also matches a histogram's ``_sum`` line."""
     label: str = ""
     """Selects only lines that contain this label, such as ``op="Put"``."""
     ms: float = 1.0
@@ -273,7 +274,7 @@ class Metrics:
     """Where a node serves its Prometheus metrics, and which series to read."""
 
     path: str
-    """Empty if the system has none."""
+    """The URL path of the metrics; empty if the system has none."""
     series: Mapping[str, Sequence[Series]]
     """The series to sum for each field of `confman_tui.clients.metrics.totals.NodeTotals`."""
     space: tuple[Series, Series] | None = None
@@ -315,7 +316,8 @@ class System(Protocol):
     def outcome(self, code: int, body: bytes | None) -> Outcome:
         """Classify a response. Never raises."""
 
-    def encoded(self, value: bytes) -> bytes: ...
+    def encoded(self, value: bytes) -> bytes:
+        """Encode a value as it must appear in the body of a write request."""
 
     def writer(self, namespace: str, beginning: str) -> Writer:
         """Return a writer for the keys of this namespace that start with ``beginning``."""
@@ -335,13 +337,15 @@ class System(Protocol):
     def delete(self, namespace: str, key: str | None = None) -> Request:
         """Build a request that deletes a key or, without ``key``, the namespace with all its keys."""
 
-    def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]: ...
+    def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
+        """List the keys of a namespace, with their values if ``values`` is set."""
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
         """List all namespaces; on a system without namespaces, those of ``among`` that have keys."""
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
-        """List partial counts of the keys in the namespaces that start with ``beginning``, except ``without``."""
+        """Count the keys in namespaces that start with ``beginning`` and are not in ``without``, as numbers to be
+        summed."""
 
 
 def described(code: int, body: bytes) -> str:

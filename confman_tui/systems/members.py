@@ -15,7 +15,8 @@ class Member:
     """One member of a Raft cluster. All text is printable ASCII."""
 
     id: str
-    """As the system's own tools print it: hexadecimal on etcd, the node ID on Consul, the URL on Confman."""
+    """The member's ID as the system's tools print it: hexadecimal on etcd, the node ID on Consul, the URL on
+    Confman."""
     name: str
     """The configured name; the ID of an etcd member that has never started."""
     raft_id: str
@@ -24,7 +25,7 @@ class Member:
     client_urls: tuple[str, ...] = ()
     """The advertised URLs. Never send requests there: use `endpoint`."""
     endpoint: str | None = None
-    """The given or discovered endpoint that is this member; None if it is unlisted."""
+    """The configured or discovered URL at which this program reaches the member; None if there is none."""
 
     @property
     def address(self) -> str:
@@ -35,7 +36,7 @@ class Member:
 
     @property
     def label(self) -> str:
-        """Its endpoint, or ``name@host:port`` if it is unlisted: not a URL, so that nothing can be sent there."""
+        """Its endpoint or, without one, ``name@host:port``, which is deliberately not a URL that could be requested."""
         return self.endpoint or (f"{self.name}@{self.address}" if self.address not in ("", self.name) else self.name)
 
 
@@ -45,7 +46,7 @@ class MemberList:
 
     members: tuple[Member, ...]
     cluster_id: str = ""
-    """Empty if the system has none."""
+    """The cluster's ID; empty if the system has none."""
 
     @property
     def identity(self) -> tuple[str, ...]:
@@ -58,11 +59,11 @@ class ListsMembers(Protocol):
     """A `System` whose nodes report the cluster's membership."""
 
     members_request: Request
-    """Served from the node's own state, so that it works without a leader."""
+    """The request for the member list. A node serves it from its own state, so it works without a leader."""
     members_rejoin: bool
     """Whether a removed member comes back by itself when its process does."""
     members_permission: str
-    """What a client needs for `members_request`, for the message if it is denied."""
+    """The permission that `members_request` needs, as text for the error message if it is denied."""
 
     def members(self, body: bytes) -> MemberList:
         """Parse the body of a 200. Raises ValueError, KeyError or TypeError if it is malformed."""

@@ -163,7 +163,8 @@ class PluginSystem:
         return _StatusReader(self)
 
     def status(self, code: int, body: bytes) -> Status:
-        """Parse a status response. If the plug-in needs several, the result only confirms the kind of system."""
+        """Parse one status response. If the plug-in needs more requests, return a placeholder status without a
+        leader."""
         return _StatusReader(self).status(code, body) or Status(False, False, None, None)
 
     def headers(self, secret: str) -> dict[str, str]:
@@ -311,7 +312,7 @@ def _convert_status(reported: public.NodeStatus) -> Status:
 
 
 class _Writer:
-    """Builds a plug-in's writes. ``method`` and ``headers`` are the latest write's; `Plugin.outcome` checks it."""
+    """Builds a plug-in's write requests. ``method`` and ``headers`` are those of the most recently built request."""
 
     method = ""
     headers: Mapping[str, str] = _NO_HEADERS

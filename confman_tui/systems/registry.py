@@ -21,14 +21,14 @@ GROUP: Final = "confman_tui.systems"
 
 
 def installed() -> dict[str, Any]:
-    """Return the entry points by name, without loading them."""
+    """Return the entry points of the installed system plug-ins by name, without loading them."""
     from importlib.metadata import entry_points  # slow to import
 
     return {point.name.lower().replace("_", "-"): point for point in entry_points(group=GROUP)}
 
 
 def reference(source: str, options: Mapping[str, str]) -> str:
-    """Add options to a name, a file or another reference."""
+    """Return a reference such as ``vault?mount=kv``, made by adding options to a name, a file or another reference."""
     source, _, given = source.partition("?")
     query = urlencode({**dict(parse_qsl(given, keep_blank_values=True)), **options})
     return f"{source}?{query}" if query else source

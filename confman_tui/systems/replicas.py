@@ -10,12 +10,13 @@ from confman_tui.systems.vitals import Vitals
 
 @runtime_checkable
 class ForwardsReads(Protocol):
-    """A system whose followers forward ordinary reads to the leader, so that these say nothing about their own data."""
+    """A system whose followers forward ordinary reads to the leader, so reading their own data takes other requests."""
 
     progress_request: Request
 
     def progress(self, body: bytes) -> Vitals:
-        """Parse the commit and applied index (None without a Raft log). Raises ValueError, KeyError or TypeError."""
+        """Parse the commit and applied index from the response to `progress_request`. They are None on a node without a
+        Raft log. Raises ValueError, KeyError or TypeError."""
 
     def local_read(self, namespace: str, key: str) -> Read: ...
 

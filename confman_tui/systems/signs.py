@@ -26,7 +26,7 @@ class DataHash(NamedTuple):
     request: Callable[[int], Request]
     """Builds the request for the hash at a revision."""
     parse: Callable[[bytes], tuple[int, int]]
-    """Returns the compacted revision and the hash in a 200. Raises ValueError, KeyError or TypeError."""
+    """Parses the body of a 200 response into (compacted revision, hash). Raises ValueError, KeyError or TypeError."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,14 +34,14 @@ class Signs:
     """The health checks that a system offers besides its status; None where it has no such check."""
 
     serves: Sign
-    """A linearizable request that reads none of the user's keys."""
+    """Checks that the member serves a linearizable request, without reading any of the user's keys."""
     serves_without_status: Sign | None = None
     """The `serves` check over another protocol, for a member whose status request hangs."""
     responds: Sign | None = None
-    """Passes as long as the process runs, whatever its disk does."""
+    """Checks only that the process responds; it passes even if the disk hangs."""
     data_hash: DataHash | None = None
     members_in_status: Callable[[bytes], MemberList] | None = None
-    """Parses a status response, for clients that may not read the member list. Raises as `DataHash.parse` does."""
+    """Parses the members from a status response if listing them is forbidden. Raises as `DataHash.parse` does."""
 
 
 @runtime_checkable

@@ -8,6 +8,8 @@ from dataclasses import dataclass, field
 
 @dataclass(frozen=True, slots=True)
 class Alarm:
+    """An active alarm, such as etcd's NOSPACE, with the ID of the member that raised it if known."""
+
     name: str
     raft_id: str = ""
     blocks_writes: bool = True
@@ -38,14 +40,15 @@ class HealthSeries:
     commits: str = ""
     """A counter of committed entries, for a system whose status has no commit index."""
     peers: str = ""
-    """1 for each connected peer, with its member ID in the label ``Remote``."""
+    """The series that is 1 for each connected peer and has the peer's member ID in the label ``Remote``."""
     hints: Mapping[int, str] = field(default_factory=dict)
-    """How to get metrics, by the HTTP status with which they are refused."""
+    """Advice on how to enable metrics, keyed by the HTTP status with which the node refuses them."""
 
 
 @dataclass(frozen=True, slots=True)
 class Limit:
-    """Above ``warning`` a value gets a finding; above ``degraded`` the cluster is degraded."""
+    """A value above ``warning`` is reported with the ``advice``; one above ``degraded`` marks the cluster as
+    degraded."""
 
     warning: float
     degraded: float
@@ -58,7 +61,9 @@ class HealthLimits:
 
     fsync_p99_ms: Limit | None = None
     lag_entries: Limit | None = None
+    """The limit on how many log entries a member may be behind."""
     quota_share: Limit | None = None
+    """The limit on the used fraction of the storage quota."""
     alarm_advice: Mapping[str, str] = field(default_factory=dict)
 
 

@@ -62,7 +62,7 @@ from confman_tui.tui.widgets.scenario_table import ScenarioTable
 TICK_S = 0.25
 """Minimum time between two redraws of gauges and counters."""
 STEADY_REDRAW_S = 1.2
-"""Longest wait for a redraw in a steady run, which otherwise draws only per sample: redraws delay the load."""
+"""Longest time between redraws under steady load, when the TUI draws once per sample so as not to delay requests."""
 TIMELINE_TICKS, SECOND_TICKS, IDLE_TICKS = 2, 4, 8
 """Ticks between redraws: of the timeline while it changes, of everything else, and of charts while idle."""
 

@@ -76,9 +76,11 @@ class BaseApp(CrashKeepingApp):
         )
         self.dashboard = Dashboard(self.window, self.renderer, self.state, start_keys(options.keymap))
         self.drill_plan = (options.drill_fault, options.drill_rounds)
+        """The fault kind and number of rounds for the next election drill."""
         self.sweep_sizes = options.sweep_sizes
         self.frozen_frame: Frame | None = None
         self.closing_since: float | None = None
+        """When quitting began; None until then."""
         self._lag = lag or LagMeter()
         self._text_drawn_at = 0.0
         self._draw_scheduled = False

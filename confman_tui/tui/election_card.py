@@ -27,12 +27,11 @@ _MAX_EVIDENCE_LINES = 6
 
 @dataclass(frozen=True, slots=True)
 class CardStep:
-    """One observed step of an election."""
-
     word: str
+    """The step's name as it is displayed."""
     glyph: str
     after_s: float
-    """Seconds since the election's origin."""
+    """Seconds since the election began."""
 
 
 def observed_steps(election: Election) -> list[CardStep]:
@@ -48,7 +47,7 @@ def awaited_step(election: Election) -> tuple[str, str]:
 
 
 def seconds_of(election: Election) -> float:
-    """Return the seconds from the election's origin to its last known step, agreement included."""
+    """Return the seconds from the election's start to its last known step, or until all nodes agreed on the leader."""
     last = max((step.after_s for step in observed_steps(election)), default=0.0)
     return max(last, election.agree_s or 0.0)
 
@@ -56,7 +55,8 @@ def seconds_of(election: Election) -> float:
 def bar(
     election: Election, width: int, look: ThemeStyles, *, full_bar_s: float = 0.0, now: float | None = None
 ) -> Content:
-    """Draw the steps to scale, up to ``now`` if ongoing. ``width`` cells are ``full_bar_s`` (0: the election)."""
+    """Draw the steps as a bar, up to ``now`` if ongoing. The full width is ``full_bar_s``, or the whole election if
+    0."""
     ends = [(STEPS[place][:2], end) for place, end in election_text.step_ends(election).items()]
     if now is not None:
         ends.append((awaited_step(election), max([now - election.origin, *(after for _, after in ends)])))

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 JOIN_S = 8.0
 """Longest wait for the session after the TUI has closed; its stop and cleanup have shorter limits."""
 SHORT_JOIN_S = 0.1
-"""Replaces `JOIN_S` if the user quit immediately or has already waited long."""
+"""The wait for the session if the user quit immediately or has already waited long."""
 ABANDON_S = 0.6
 """Longest wait for the end of the demo cluster's processes when the session did not end."""
 STDIN, STDOUT = 0, 1

@@ -7,7 +7,7 @@ from collections import deque
 
 
 class LagMeter:
-    """Schedules a wake-up every 200 ms and records how late each one was, for one second."""
+    """Schedules a wake-up every 200 ms, and keeps the delays of the last second's wake-ups."""
 
     INTERVAL_S = 0.2
 

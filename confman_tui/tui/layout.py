@@ -42,7 +42,7 @@ class CardStyle(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """The dashboard's layout: rows per pane with its frame, never more than the terminal has. 0 hides a pane."""
+    """The dashboard's layout. A field named after a pane is its height in rows, frame included; 0 hides the pane."""
 
     header: int
     cards: int
@@ -52,15 +52,17 @@ class Plan:
     """Rows of one card, its frame included."""
     timeline: int
     framed: bool
+    """Whether the timeline and the graphs have borders."""
     graphs: int
     graph_count: int
     """How many graphs are shown at once: 0, 1, 2 or, in `watch`, 4."""
     graphs_beside: bool
     table: int
-    """Rows of the scenario table with its frame; 0: the running row replaces it."""
+    """Rows of the scenario table; if 0, only the running scenario is shown, in `running` rows."""
     running: int
     log: int
     log_beside: bool
+    """Whether the log is next to the scenario table instead of below it."""
     last_event: int
     keys: int
     elections: int = 0
@@ -187,7 +189,8 @@ def with_thresholds(base: Plan) -> Plan:
 
 
 def with_readable_graphs(base: Plan, taken_rows: int) -> Plan:
-    """Return the layout with table rows given to flat graphs, which lose ``taken_rows`` to other panes."""
+    """Return the layout with spare table rows moved to graphs that are too low, once other panes take
+    ``taken_rows``."""
     spare = base.table - (TABLE_ROWS + 4) if base.log_beside else 0
     moved = max(0, min(spare, GOOD_GRAPH_ROWS - 1 + taken_rows - base.graphs))
     return replace(base, graphs=base.graphs + moved, table=base.table - moved, log=base.log - moved)

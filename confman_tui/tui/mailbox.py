@@ -25,7 +25,7 @@ class EventsArrived(Message):
     """There are events in the mailbox. One such message is enough for any number of them."""
 
     def __init__(self, *, draw_gauges: bool = False) -> None:
-        """With ``draw_gauges``, changed gauges are drawn even if no event is urgent."""
+        """With ``draw_gauges``, cluster state and progress are redrawn even if no event is urgent."""
         super().__init__()
         self.draw_gauges = draw_gauges
 
@@ -44,8 +44,8 @@ class QuitRequested(Message):
 
 
 class Mailbox:
-    """Passes events from the session's thread to the TUI's, complete and in order, except for gauges. A gauge
-    (`ClusterChanged`, `ProgressMade`) replaces the previous one and, without news, waits for the next redraw."""
+    """Passes events from the session's thread to the TUI's, in order. `ClusterChanged` and `ProgressMade` events
+    replace their predecessor, and wait for the next redraw unless they report a significant change."""
 
     def __init__(self, post: Callable[[Message], object]) -> None:
         """``post`` sends a message to the app from any thread, and raises RuntimeError once the app has ended."""
@@ -80,7 +80,8 @@ class Mailbox:
                 self._post(EventsArrived())
 
     def _store_view(self, event: ClusterChanged) -> None:
-        """Store the view, queueing the previous one if this has news: else the timeline would miss a 20 ms state."""
+        """Store the cluster view. On a significant change, queue the previous one, so the timeline misses no brief
+        state."""
         previous = self._cluster
         if previous is not None and event.news:
             self._queue.append(previous)

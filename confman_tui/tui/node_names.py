@@ -19,7 +19,7 @@ def display_names(nodes: Sequence[str], health: ClusterHealth | None) -> dict[st
 
 
 def name_of(node: str | None, names: Mapping[str, str]) -> str:
-    """Return the node's short name: its cleaned address if it is not in ``names``, its port if that is empty."""
+    """Return the node's name from ``names``. Otherwise return its address, or just its port if ``names`` is empty."""
     if node is None:
         return "?"
     known = names.get(node)

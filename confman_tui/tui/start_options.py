@@ -15,8 +15,6 @@ from confman_tui.settings.scenarios import Scenario
 
 @dataclass(frozen=True, slots=True)
 class UiOptions:
-    """Options that don't change while the TUI runs."""
-
     output_dir: Path
     theme: str | None = None
     """The name of a Textual theme; the default dark theme if None or unknown."""

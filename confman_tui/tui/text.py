@@ -23,8 +23,8 @@ _SPACES = {"\n", "\r", "\t", "\v", "\f", "\u2028", "\u2029", "\u0085"}
 
 
 def clean(text: str, limit: int = MAX_CHARACTERS) -> str:
-    """Return ``text`` as one printable line: whitespace becomes spaces, C0 controls symbols (␛), other controls and
-    lone surrogates U+FFFD. Zero-width marks are dropped, since terminal and layout disagree on their width."""
+    """Return ``text`` as one printable line. Whitespace becomes spaces, ASCII control characters become symbols (␛),
+    and other unprintable ones U+FFFD. Zero-width marks are dropped, since terminals disagree on their width."""
     return _clean_cached(text[: limit * 2], limit)
 
 
@@ -108,6 +108,7 @@ class Part:
     rank: int = 0
     """Pieces of the highest rank are dropped first when the line is too narrow."""
     short: str | None = None
+    """A shorter text that is tried before the piece is dropped."""
     short_rank: int | None = None
     """The rank at which ``short`` is used; by default ``rank``."""
 

@@ -50,7 +50,7 @@ SHUTDOWN_ERRORS = (MountError, NoMatches, ScreenStackError)
 
 @cache
 def _partial_updates_possible() -> bool:
-    """Return whether Textual has all of `_PARTIAL_UPDATE_NAMES`; its public API writes 4 to 6 times the bytes."""
+    """Return whether Textual has the private names that partial updates need. Without them, output is 4–6× larger."""
     for owner, names in _PARTIAL_UPDATE_NAMES.items():
         code = getattr(vars(owner).get("__init__"), "__code__", None)
         attributes = code.co_names if code is not None else ()
@@ -204,8 +204,6 @@ def _changed_cells(compositor: Any, changes: list[Region]) -> Iterator[tuple[int
 
 
 class _VisibleWidget:
-    """The visible part of a widget."""
-
     def __init__(self, widget: Widget, region: Region, clip: Region) -> None:
         self.left, self.top, width, height = region.intersection(clip)
         self.right, self.bottom = self.left + width, self.top + height

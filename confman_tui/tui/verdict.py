@@ -26,7 +26,8 @@ def style(verdict: Verdict, look: ThemeStyles) -> str:
 
 
 def parts(ended: ScenarioResult | DrillEnded | RunSeries, name: str, look: ThemeStyles) -> list[Part]:
-    """Return the verdict and headline metrics as line parts; verdict and lost-write count are dropped last."""
+    """Return the verdict and key metrics as pieces of a line. If it is too narrow, verdict and lost writes stay
+    longest."""
     verdict = verdict_of(ended)
     head = " ".join(filter(None, (mark(verdict), clean(name), verdict_prefix(verdict))))
     hit = not isinstance(ended, RunSeries) and ended.stall is not None and ended.stall.users > 0

@@ -28,7 +28,7 @@ class KeySpace:
     """Six hex digits in every name. They differ between runs, so a delayed write can't change a later run's keys."""
     count: int
     listed: int = 0
-    """How many of the keys, the last ones, are in the namespace that ``list`` reads."""
+    """How many of the keys, the last ones, are in the namespace that the workload's ``list`` operations read."""
 
     def name(self, number: int) -> str:
         return f"item-{self.token}{number:06x}"

@@ -41,14 +41,11 @@ class WriteClient(Protocol):
 
 
 class WriteProbe:
-    """Sends one small unique PUT whenever no write was started for ``probe_s``, by the load or by itself.
-
-    Open loop: it never waits for an earlier one. At most 64 are in flight; beyond that a turn is skipped and counted.
-    The nodes take turns, so that a write reaches the leader through redirects even while the leader is not known.
-
-    Used on the event loop that starts it. It needs its own client: attempts at silent nodes hold their connections
-    until the deadline, and must not delay other requests.
-    """
+    """Sends one small unique PUT whenever no write was started for ``probe_s``, by the load or by itself. It never
+    waits for an earlier write. At most 64 are in flight; beyond that a write is skipped and counted. It writes to the
+    nodes in rotation, so that a write reaches the leader through redirects even while the leader is not known. Used on
+    the event loop that starts it. It needs its own client: attempts at silent nodes hold their connections until the
+    deadline, and must not delay other requests."""
 
     def __init__(
         self,
@@ -168,8 +165,8 @@ class WriteProbe:
             self._send(self._next_node(nodes), at)
 
     def write_now(self, node: str) -> None:
-        """Write to a new leader at once: users may be stalled on the old one, and its turn may be two intervals
-        away."""
+        """Write to a new leader at once. The load's users may be stalled on the old leader, and the rotation may take
+        two more intervals to reach this node."""
         if self._task is not None and self._probe_s and len(self._in_flight) < self._max_in_flight:
             self._send(node, self._clock())
 
@@ -183,8 +180,8 @@ class WriteProbe:
         task.add_done_callback(self._on_task_done)
 
     def _next_node(self, nodes: Sequence[str]) -> str:
-        """Return the next node, preferably one without a write in flight: each write to a silent node would double the
-        time until a new leader is noticed."""
+        """Return the next node in the rotation, preferably one without a write in flight. Writing to an unresponsive
+        node again would double the time until a new leader is noticed."""
         waiting = set(self._in_flight.values())
         for _ in nodes:
             self._turn += 1

@@ -1,4 +1,5 @@
-"""Writes and reads registers during a run, in the observer's process. `checks.reads` analyses the reads."""
+"""Writes and reads registers (keys that are overwritten with increasing numbers) during a run, so that stale reads can
+be detected."""
 
 from __future__ import annotations
 
@@ -71,7 +72,7 @@ class RegisterWorkload:
         return tuple(register_key(self._run_id, number) for number in range(self._pace.registers))
 
     def set_fast(self, fast: bool) -> None:
-        """Switch the higher rates that apply during fast polling on or off."""
+        """Switch to the higher read and write rates, or back to the normal ones."""
         if fast != self._fast:
             self._fast = fast
             self._pace_changed.set()

@@ -38,7 +38,7 @@ class RefusedWrites:
     def __init__(self) -> None:
         self._log = OperationLog()
         self._known_phantoms: set[str] = set()
-        """As ``namespace/key``."""
+        """The phantoms that were already reported, as ``namespace/key``."""
         self._payload_bytes = self._entries = 1
         self.unread = 0
         """The number of writes that have not been read again yet."""

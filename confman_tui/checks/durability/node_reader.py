@@ -26,7 +26,7 @@ MAX_LISTING_BYTES = 256_000_000
 BLOB_BYTES = 65536
 """Confman stores values of this size as blobs, which are never read in bulk."""
 LISTED_PER_READ = 20
-"""Reading one entry costs the cluster about as much as this many in a listing."""
+"""Reading one key costs the cluster about as much as listing this many entries."""
 KEYS_PER_PROGRESS_REPORT = 50
 RETRY_DELAYS_S = (0.25, 0.5, 1.0)
 """Seconds before the second, third and each further attempt."""
@@ -36,8 +36,6 @@ _T = TypeVar("_T")
 
 
 class EntryReader(Protocol):
-    """What `NodeReader` needs from `ClusterClient`."""
-
     def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry, None]: ...
 
     def get_entry(self, node: str, namespace: str, key: str, value_bytes: int) -> Awaitable[Entry | None]:

@@ -14,7 +14,8 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 
 BEHIND, HEALED = 1, 2
-"""Flags in `Operation.revision`: the nodes had not caught up; an earlier read of the key was wrong."""
+"""Bit flags stored in a read-back's `Operation.revision`. BEHIND: its nodes had not caught up. HEALED: the key was
+wrong on a node at first, but correct when read again."""
 
 
 def read_back_operations(

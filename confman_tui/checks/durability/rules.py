@@ -59,7 +59,7 @@ class KeyExpectation:
     forbidden: tuple[int, ...]
     """Digests of refused writes that differ from all other writes."""
     write: Operation = field(compare=False)
-    """The last acknowledged write or, without one, the last: the evidence of a violation."""
+    """The write to show if the key is wrong: the last acknowledged one, or else the last one."""
 
     @property
     def must_exist(self) -> bool:
@@ -144,7 +144,8 @@ def broken_key(
 
 @dataclass(slots=True)
 class VerificationCounts:
-    """The running counts of a verification."""
+    """The running counts of a verification. ``configured`` lists all nodes, ``stale`` counts keys that were correct
+    only when read again, and ``recovered`` counts indeterminate writes that were applied."""
 
     configured: Sequence[str]
     checked: int = 0
@@ -157,7 +158,7 @@ class VerificationCounts:
     phantom: int = 0
     broken: list[BrokenKey] = field(default_factory=list)
     phantoms: set[str] = field(default_factory=set)
-    """As ``namespace/key``."""
+    """The keys that have the value of a refused write, as ``namespace/key``."""
     violations: Violations = field(default_factory=Violations)
 
     def apply_to(self, verification: Verification, outcomes: tuple[int, int, int]) -> Verification:

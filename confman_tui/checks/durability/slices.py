@@ -20,7 +20,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 MAX_SLICE_KEYS = 40_000
 """This many keys take some 40 MB. A larger namespace is listed once per slice."""
 _RECENT_WRITES = 256
-"""How many of a key's latest writes are searched for replaced ones."""
+"""How many of a key's latest writes are examined to drop those that a newer write has replaced."""
 ITEMS_PER_YIELD = 500
 
 
@@ -54,7 +54,7 @@ class Slice:
 
 
 def sample_writes(log: OperationLog, sample: int) -> dict[str, set[int]]:
-    """Return sampled write positions by namespace, from one reservoir of acknowledged writes and one of the rest."""
+    """Pick up to ``sample`` acknowledged writes and as many others at random; return their positions by namespace."""
     rng = random.Random()
     reservoirs: tuple[list[tuple[str, int]], list[tuple[str, int]]] = ([], [])
     met = [0, 0]

@@ -121,7 +121,7 @@ class _ReadBack:
     ) -> None:
         self._log, self._clock = log, clock
         self._log_capacity = MAX_SAVED_OPERATIONS - len(log)
-        """Results beyond this number would not be saved. One more is logged, which marks the truncation."""
+        """How many more read-back results fit in the saved history. One extra is logged to mark the truncation."""
         self.counts = VerificationCounts((*reader.nodes, *(one.node for one in without)))
         self.total = 0
         self._reader = reader
@@ -176,8 +176,8 @@ class _ReadBack:
             await self.settle()
 
     async def settle(self) -> None:
-        """Reread and count all mismatched keys (unless stopped) together, so that a lagging node costs 5 s only
-        once."""
+        """Read all mismatched keys again and count them. Doing them together means waiting only once for a slow
+        node."""
         mismatched, firsts, self._mismatched, self._first_wrong_nodes = (
             self._mismatched,
             self._first_wrong_nodes,

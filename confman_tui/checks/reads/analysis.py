@@ -31,8 +31,8 @@ MIN_READS = 20
 """With fewer successful reads, a register's check is inconclusive."""
 MAX_LISTED_READS = 1000
 AFTER_FAULT_S, AFTER_OWN_FAULT_S = 5.0, 60.0
-"""How long after its end a fault is blamed for a stale read, from another node and from the faulty one: Confman may
-take half a minute to catch up."""
+"""For how many seconds after its end a fault is blamed for a stale read: a read from another node, and a read from the
+faulted node itself. Confman may take half a minute to catch up."""
 
 
 class ReadGuarantee(StrEnum):
@@ -57,7 +57,6 @@ class StaleRead:
     newest: int
     """The newest value that had been acknowledged, or read by this client, by then."""
     broke: tuple[ReadGuarantee, ...]
-    """The violated guarantees, at least one."""
     age_s: float | None = None
     """How long the value had been overwritten when the read was sent, ± ``uncertainty_s``; None if not stale."""
     uncertainty_s: float = 0.0
@@ -98,7 +97,7 @@ class ReadsVerdict:
     promised: bool | None = None
     """Whether the system promises that these reads are linearizable; None: not known."""
     promise: str = ""
-    """`promised` as a sentence, with the reason."""
+    """A sentence that says whether the system promises linearizable reads, and why."""
 
     @property
     def conclusive(self) -> bool:
@@ -106,7 +105,7 @@ class ReadsVerdict:
 
     @property
     def unexplained(self) -> bool:
-        """Whether no order explains what was read."""
+        """Whether the reads are not linearizable, or returned a value that was never written."""
         return self.linearizable is False or self.wrong > 0
 
 

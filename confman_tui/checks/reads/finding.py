@@ -17,7 +17,7 @@ from confman_tui.systems.interface import Facts
 CHECK = "reads"
 UNKNOWN_PROMISE = (None, "whether the system promises linearizable reads is not known")
 MAX_CHECKED_READS = 250_000
-"""Enough for a run of some hours."""
+"""Reads beyond this number are not checked. It is enough for a run of some hours."""
 
 
 def read_promise(facts: Facts, consistency: str) -> tuple[bool | None, str]:

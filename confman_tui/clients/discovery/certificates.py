@@ -28,6 +28,7 @@ class Expiry(NamedTuple):
     """When a certificate expires, in seconds since the epoch."""
 
     certificate: str
+    """Names the certificate for the user, such as "the client certificate"."""
     at: float
 
     def text(self, now: float) -> str:

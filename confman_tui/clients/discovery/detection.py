@@ -23,13 +23,13 @@ PROBE_TIMEOUT_S = 1.0
 class DetectedSystem:
     system: System
     version: str = ""
-    """From the first node that was recognised; empty if it does not report one."""
 
 
 async def find_system(
     nodes: Sequence[str], tls: ssl.SSLContext | None, among: Iterable[System] = SYSTEMS.values()
 ) -> DetectedSystem | None:
-    """Return the first recognised node's system; None on a timeout, ClusterError if unknown. Sends no API key."""
+    """Return the system of the first node that is recognised, or None if no node responds in time. Raise ClusterError
+    if a node responds but runs no known system. No API key is sent."""
     foreign: dict[str, list[str]] = {}
     systems = tuple(among)
     for system in systems:
@@ -61,7 +61,7 @@ async def find_system(
 async def _detect_without_status(
     nodes: Sequence[str], tls: ssl.SSLContext | None, among: Sequence[System]
 ) -> DetectedSystem | None:
-    """Recognize a node whose status request hangs, as it does with its disk, by a request that needs no disk."""
+    """Recognise a node by a request that needs no disk access, because a stalled disk makes the status request hang."""
     for system, node in product(among, nodes):
         if (signs := signs_of(system)) is None or signs.responds is None:
             continue
@@ -75,7 +75,8 @@ async def _detect_without_status(
 
 
 async def _probe_version(client: ClusterClient, node: str) -> tuple[str, str | None, str]:
-    """Return the node, its version (empty if unreported, None if unrecognised), and any foreign response."""
+    """Return the node, its version (empty if unreported, None if unrecognised), and the error text if another kind of
+    server responded."""
     try:
         return node, (await client.status(node)).version, ""
     except UnreachableError:

@@ -26,11 +26,10 @@ _CONNECTION_LIMIT = "this address has used up Consul's limit of connections (htt
 
 
 class Diagnosis(NamedTuple):
-    """Why an endpoint can't be used."""
-
     text: str
     """A sentence that begins with the endpoint."""
     permanent: bool = True
+    """Whether the problem will persist, so that a retry is pointless."""
 
 
 class _Response(NamedTuple):

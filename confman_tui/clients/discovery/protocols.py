@@ -18,7 +18,6 @@ from confman_tui.systems import ETCD
 from confman_tui.systems.interface import GRPC, HTTP, Access, Request, StatusError
 
 _STRAGGLERS_S = 0.3
-"""How long the other endpoints may take after the first: a paused member must not delay the start."""
 _TOO_OLD = re.compile(r"3\.[0-3]\.")
 
 

@@ -22,7 +22,7 @@ _SCALARS: Final[dict[str, tuple[Any, _Convert, _Convert]]] = {
     "string": (_Field.TYPE_STRING, str, str),
     "bytes": (_Field.TYPE_BYTES, a2b_base64, bytes),  # msgspec writes bytes as base64
 }
-"""Each type, with its conversions from and to JSON."""
+"""For each scalar type's name: its protobuf field type and its conversions from and to JSON."""
 _POOL: Final = descriptor_pool.DescriptorPool()
 to_json: Final = msgspec.json.encode
 

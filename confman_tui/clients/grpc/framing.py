@@ -23,7 +23,7 @@ MAX_CONTROL_FRAMES: Final = 10_000
 """Limit on consecutive frames that make no progress on a call."""
 LAST_STREAM_ID: Final = 2**31 - 1
 RECEIVE_WINDOW: Final = 2**30
-"""So large that only TCP slows a server down."""
+"""The HTTP/2 receive window in bytes. It is so large that only TCP slows a server down."""
 
 _DATA, _HEADERS, _PRIORITY, _RST_STREAM, _SETTINGS, _PUSH_PROMISE, _PING, _GOAWAY, _WINDOW_UPDATE, _CONTINUATION = (
     range(10)
@@ -34,7 +34,7 @@ _REFUSED_STREAM: Final = 7
 _DEFAULT_WINDOW, _DEFAULT_FRAME_BYTES, _31_BITS = 65_535, 16_384, 2**31 - 1
 _FIXED_LENGTHS: Final = {_PRIORITY: 5, _RST_STREAM: 4, _PING: 8, _WINDOW_UPDATE: 4}
 _FRAME: Final = Struct(">IBI")
-"""24 bits of length with 8 of type, flags, stream."""
+"""The frame header: a 24-bit length and an 8-bit type in one word, then the flags and the stream ID."""
 _SETTING: Final = Struct(">HI")
 
 _BANDWIDTH_PING: Final = bytes((2, 4, 16, 16, 9, 14, 7, 7))
@@ -49,7 +49,7 @@ class GrpcStatus(NamedTuple):
     code: int
     message: str = ""
     http_status: int = 200
-    """Any other value comes from a proxy, or from a server without gRPC."""
+    """The HTTP status. A value other than 200 comes from a proxy, or from a server without gRPC."""
 
 
 _OK: Final = GrpcStatus(0)
@@ -139,9 +139,7 @@ class Channel:
         self._initial_window = self._connection_window = self._stream_window = _DEFAULT_WINDOW
         self._frame_bytes = _DEFAULT_FRAME_BYTES
         self._consumed = self._stream_consumed = 0
-        """Bytes used of our receive windows."""
         self._open_block: tuple[int, int, bytes] | None = None
-        """Flags, stream and bytes of a header block that is being continued."""
         self._control_frames = 0
         self._delayed_ping_ack = b""
 
@@ -313,7 +311,6 @@ class Channel:
         return out
 
     def _on_control(self, kind: int, flags: int, stream: int, payload: bytes) -> bytes:
-        """Handle a control frame. Unknown types are ignored, as the RFC demands."""
         if len(payload) != _FIXED_LENGTHS.get(kind, len(payload)) or (kind == _GOAWAY and len(payload) < 8):
             raise MalformedError("a frame of the wrong length")
         if kind in (_PUSH_PROMISE, _CONTINUATION) or (stream and kind in (_SETTINGS, _PING, _GOAWAY)):

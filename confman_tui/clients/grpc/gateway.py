@@ -25,7 +25,7 @@ _HTTP_STATUS: Final = {
     14: 503,
     16: 401,
 }
-"""By gRPC status code, as the gateway maps them; 500 for the others."""
+"""The HTTP status for each gRPC status code, as the gateway maps them. All other codes become 500."""
 
 
 class Route:

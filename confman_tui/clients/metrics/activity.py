@@ -53,17 +53,19 @@ class NodeActivity:
     since: float
     until: float
     to_candidate: int = 0
-    """Role transitions, like the next two fields."""
+    """How often the node became a candidate. The next two fields count its changes to leader and to follower."""
     to_leader: int = 0
     to_follower: int = 0
     pre_votes: int = 0
     """Pre-vote rounds; many end without a candidacy."""
     heartbeats: Durations = NO_DURATIONS
-    """The leader's heartbeat rounds, each until a majority responded. They carry entries, so load adds more."""
+    """Durations of the leader's heartbeat rounds, each until a majority responded. Heartbeats also carry log entries,
+    so there are more rounds under load."""
     appends: Durations = NO_DURATIONS
     """The followers' AppendEntries response times, as the leader saw them."""
     applies: Durations = NO_DURATIONS
-    """Applying committed entries. Confman includes the wait for the next entry, so an idle node reports seconds."""
+    """The times taken to apply committed entries. Confman includes the wait for the next entry, so an idle node reports
+    seconds."""
     flushes: Durations = NO_DURATIONS
     """WAL fsyncs of committed entries."""
     deleted_bytes: int = 0
@@ -96,14 +98,16 @@ class NodeActivity:
 
 @dataclass(frozen=True, slots=True)
 class HealthMetrics:
-    """The health data in one scrape. None: not reported."""
+    """The health data in one scrape. A field is None if the node does not report it."""
 
     fsync_p99_ms: float | None = None
     fsyncs: int = 0
+    """The number of WAL fsyncs that `fsync_p99_ms` is based on."""
     latest_fsync_p99_ms: float | None = None
     """The p99 of the WAL fsyncs since the previous scrape."""
     quota_bytes: int | None = None
     commits: int | None = None
+    """The node's cumulative count of commits."""
     live_peers: tuple[str, ...] | None = None
     """IDs of the members that the node is connected to."""
 

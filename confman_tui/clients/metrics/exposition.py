@@ -18,11 +18,11 @@ from confman_tui.clients.metrics.totals import Histogram, NodeTotals
 from confman_tui.systems.interface import Series
 
 MAX_LINES: Final = 1000
-"""The metrics of a cluster of three nodes need 100 lines, and 20 more for each further node."""
+"""Limit on the lines that are parsed. A cluster of three nodes needs 100 lines, and 20 more for each further node."""
 MAX_LINE_CHARS: Final = 500
 """Real nodes' lines have up to 250 characters."""
 MAX_COUNT: Final = 2**53
-"""Floats are not exact above this."""
+"""The largest accepted metric value. Floats are not exact above this."""
 
 _HISTOGRAM_SUFFIXES: Final = tuple(f"_{part}{end}" for part in ("bucket", "sum", "count") for end in "{ ")
 _P99: Final = 'quantile="0.99"'
@@ -35,7 +35,8 @@ class ExpositionError(ValueError):
 
 
 def parse(body: bytes, wanted: Mapping[str, Sequence[Series]]) -> NodeTotals:
-    """Sum the ``wanted`` series, or raise ExpositionError. A series is missing, so zero, until its first event."""
+    """Sum the ``wanted`` series for each field of `NodeTotals`, or raise ExpositionError. A missing series counts as
+    zero, because nodes publish a series only after its first event."""
     text = body.decode("utf-8", "replace")
     if "# TYPE " not in text:
         raise ExpositionError("not Prometheus' text format")
@@ -97,7 +98,7 @@ class _Sums:
     def __init__(self) -> None:
         self.count = 0
         self.counts: Counter[str] = Counter()
-        """Keyed by series name with labels, as is `totals_ms`."""
+        """The count of each series, keyed by its name with labels. `totals_ms` has the same keys."""
         self.totals_ms: defaultdict[str, float] = defaultdict(float)
         self.p99_ms: float | None = None
         self.buckets: Counter[float] = Counter()

@@ -9,7 +9,8 @@ from math import inf
 from confman_tui.clients.metrics.activity import NO_DURATIONS, Durations, NodeActivity
 
 _START_JITTER_S = 1.5
-"""A process's start is computed from the machine's boot time, which moves in whole seconds."""
+"""Process start times that differ by less than this mean the same process. They are computed from the machine's boot
+time, which moves in whole seconds."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,7 +43,8 @@ class Histogram:
 
 @dataclass(frozen=True, slots=True)
 class NodeTotals:
-    """A node's metrics, cumulative since its start. Fields as in `NodeActivity`."""
+    """A node's metrics, cumulative since its start. The ``to_*`` fields count changes of its Raft role. The histograms
+    time heartbeat rounds, AppendEntries calls, applying entries and WAL fsyncs."""
 
     to_candidate: int = 0
     to_leader: int = 0
@@ -53,20 +55,20 @@ class NodeTotals:
     applies: Histogram = Histogram()
     flushes: Histogram = Histogram()
     deleted_bytes: int = 0
+    """Bytes removed by log compaction."""
     slow_applies: int = 0
     pending: int = 0
-    """A gauge, unlike the other fields."""
+    """The number of writes that are pending now. Unlike the other fields, it is not cumulative."""
     process_start: float | None = field(default=None, compare=False)
     """When the node's process was started, in seconds since the epoch; None if it does not say."""
     series: Mapping[tuple[str, str], Histogram] = field(default_factory=dict, compare=False)
-    """By field and series name with labels: count and sum of each series that was added up."""
+    """The count and sum of each Prometheus series behind these totals, keyed by field name and series name with
+    labels."""
 
     def since(self, before: NodeTotals, began: float, ended: float) -> NodeActivity:
-        """Return the node's activity since the scrape ``before``, sent at ``began``; this one arrived at ``ended``.
-
-        After a restart, all counts are new. Without a process start time, a counter that fell means a restart. With
-        one, only that series is new: Consul drops idle series.
-        """
+        """Return the node's activity since the scrape ``before``, which was sent at ``began``; this one arrived at
+        ``ended``. After a restart, counts start from zero. If the process start time is unknown, a counter that fell
+        means a restart. Otherwise it means that only that series started again, because Consul drops idle series."""
         if self.process_start is None or before.process_start is None:
             restarted = self._any_counter_fell(before)
         else:

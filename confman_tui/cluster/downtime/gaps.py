@@ -22,7 +22,7 @@ SLOTS_PER_SECOND = 20
 IDLE_S = 5.0
 """A time this long without write attempts (or the downtime threshold, if longer) is idle, not downtime."""
 SETTLE_S = 0.15
-"""Younger events wait for earlier ones: the probe's process and workers batch reports for up to 50 ms."""
+"""How long to wait for late reports before processing: other processes batch them for up to 50 ms."""
 
 _RECENT_STARTS = 256
 _MIN_GAP_S = 0.02
@@ -41,10 +41,11 @@ class WriteActivity:
 
     at: float
     counts: tuple[tuple[float, int], ...]
-    """(start of a slot of 50 ms, further acknowledgements in it), in order, empty slots left out."""
+    """(start of a 50 ms slot, new acknowledgements in it) for each slot that has any, in order."""
     open_window: WriteWindow | None
     """The downtime in progress, if any."""
     closed: tuple[WriteWindow, ...]
+    """The periods of write downtime that have ended since the last drain."""
 
 
 class WriteStream:
@@ -143,7 +144,7 @@ class WriteStream:
 
     @property
     def windows(self) -> tuple[WriteWindow, ...]:
-        """The last 256 windows, with late waits included. A window without an end ran out of write attempts."""
+        """The last 256 periods of write downtime. One has no end if write attempts stopped before writes resumed."""
         return tuple(gap.window() for gap in self._windows)
 
     @property

@@ -21,9 +21,10 @@ from confman_tui.cluster.downtime.usual_wait import UsualWait
 EDGE_MARGIN_S = 0.01
 """How much more of an outage another client may see at each edge."""
 SLOW_WRITE_FACTOR = 2.0
-"""A write was delayed by an outage if it took this many times the longest usual latency, and `SLOW_WRITE_S`."""
+"""A write counts as delayed by an outage if its latency exceeds both `SLOW_WRITE_S` and this multiple of the longest
+usual latency."""
 SLOW_WRITE_S = 0.1
-"""Leaves room for the first write to a new leader, which may take 50 ms where later ones are faster."""
+"""A faster write never counts as delayed: even the first write to a new leader may take 50 ms."""
 SLOW_FIRST_WRITE_S = 1.0
 """Replaces `SLOW_WRITE_S` while the cluster's usual latency is not known yet."""
 

@@ -10,11 +10,11 @@ from itertools import pairwise
 
 _MAX_EVENTS_PER_NODE = 512
 _MIN_FAILURE_SPACING_S = 0.002
-"""Thins out failed writes, so that the stored ones cover a second even if thousands are refused."""
+"""Failed writes closer together than this are stored once, so that those stored cover at least a second."""
 _MAX_RESPONSE_S = 0.1
 """A slower response does not show the state when the poll was sent: a paused node responds on resuming."""
 _POLLS_APART_S = 0.5
-"""More than the default interval between two polls of a node."""
+"""An upper bound on the default interval between two polls of a node."""
 _MAX_FAILURES = 50_000
 
 
@@ -72,6 +72,7 @@ class ServiceEvidence:
         return min(found, default=None)
 
     def trouble_since(self, since: float) -> bool:
+        """Return whether a write has failed or a leader was lost since about this time."""
         failed = any(starts[-1] >= since for starts in self._failed.values())
         return failed or self.last_leading(since - _POLLS_APART_S, float("inf")) is not None
 

@@ -23,7 +23,6 @@ class UsualGap:
         self._gaps: deque[tuple[float, float]] = deque(maxlen=_MAX_GAPS)
         """(end, length) of each gap."""
         self._median: float | None = None
-        """Cached; None after a change."""
 
     def add(self, end: float, seconds: float) -> None:
         self._gaps.append((end, seconds))

@@ -11,7 +11,7 @@ _MAX_WAITS, _MAX_SAMPLES = 32, 15
 _SAMPLE_EVERY_S = 0.1
 _MIN_SAMPLES = 4
 _OUTLIER_S, _OUTLIER_TIMES = 0.5, 4.0
-"""An outlier exceeds both (seconds, medians). Writes delayed by one outage must not hide the next."""
+"""A latency is ignored as an outlier if it exceeds both this many seconds and this multiple of the median."""
 
 
 class UsualWait:
@@ -20,7 +20,7 @@ class UsualWait:
     def __init__(self) -> None:
         self._waits: deque[float] = deque(maxlen=_MAX_WAITS)
         self._samples: deque[float] = deque(maxlen=_MAX_SAMPLES)
-        """Spread over time, so that many writes that are released at once count once."""
+        """One latency per 100 ms, so that a burst of delayed writes counts only once."""
         self._sampled_at = 0.0
 
     def add(self, acks: Sequence[tuple[float, float]]) -> None:

@@ -7,7 +7,7 @@ from typing import Protocol
 from confman_tui.cluster.elections import Fault
 
 SLACK_S = 0.5
-"""A poll sent this long before a fault may still be the first to be affected: a poll's deadline."""
+"""A poll sent up to this long before a fault may still be affected by it. This equals the poll timeout."""
 
 
 class InjectedFaults(Protocol):
@@ -16,7 +16,8 @@ class InjectedFaults(Protocol):
         """Nodes that get no Raft messages: they respond, but can't agree on a leader."""
 
     def blame(self, old_leader: str, lost: float) -> Fault | None:
-        """Return the fault on the leader or the quorum that explains its loss at ``lost``. Each is blamed once."""
+        """Return the injected fault that explains losing ``old_leader`` at time ``lost``. No fault is returned
+        twice."""
 
     def suspect(self, lost: float) -> str:
         """Describe another action of ours that may have deposed a leader at time ``lost``; empty if none."""

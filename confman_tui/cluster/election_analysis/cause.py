@@ -23,11 +23,11 @@ from confman_tui.core.quorum import quorum_of
 GONE_S = 1.0
 """A node that is silent for this long counts as gone. This is the shortest usual election timeout."""
 TOO_LATE_S = 0.5
-"""What began less than this before another node campaigned came too late to be the cause."""
+"""A silence that began less than this long before another node campaigned cannot have caused the election."""
 LOOK_BACK_S = 3.0
 """The longest usual election timeout: the missed message was due within this time before the election."""
 CUT_OFF_S = 1.0
-"""A leader that follows its successor this late was cut off: normally it follows at the next heartbeat."""
+"""An old leader that takes longer than this to follow its successor counts as partitioned."""
 RESPONSE_HISTORY_S = 15.0
 _MAX_POLLS = 4_000
 _MAX_WRITES = 200
@@ -83,7 +83,7 @@ class ElectionEvidence:
     joined: float | None
     """When the old leader first named a leader in a higher term than its own; None: not yet."""
     responses: RecentResponses
-    """From `LOOK_BACK_S` before ``campaigned_at`` until shortly after."""
+    """The polls and writes from `LOOK_BACK_S` before ``campaigned_at`` until shortly after it."""
     suspect: str = ""
     """Describes a recent action of this program that may have caused the election; empty if none."""
     look_back_s: float = LOOK_BACK_S

@@ -16,10 +16,10 @@ from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, Fact, Fa
 RECOVERY_LIMIT_S = 60.0
 """How long to look for the recovery; after that it stays unknown."""
 FOLLOWING_LIMIT_S = 10.0
-"""How long after the new leader serves to wait for the others' agreement and the first write."""
+"""How long to wait, once the new leader serves, for all nodes to follow it and for the first write."""
 
 _MAX_READ_INTERVALS = 12_000
-"""Ten minutes at 50 ms each."""
+"""Enough intervals of read counts for ten minutes, at 50 ms per interval."""
 
 
 class ElectionMeter:
@@ -69,13 +69,13 @@ class ElectionMeter:
         self._reads.append((start, end, ok, failed))
 
     def polled(self, poll: Poll) -> None:
-        """Record a poll, after the facts that it produced."""
+        """Record a poll. Call this after `on_fact` for the cluster changes that the poll revealed."""
         self._responses.add_poll(poll)
         if self._open is not None:
             self._open.polled(poll, self._responses)
 
     def on_agreement(self, on: str | None, since: float | None) -> None:
-        """Record `ViewMachine.agreed_on` and `agreed_since` after each poll: nodes may agree before a leader serves."""
+        """Record the leader that all nodes name (``on``; None if they differ), and since when. Call after each poll."""
         if not self._faults.isolated:
             self._agreed = None if on is None or since is None else (on, since)
             self._note_agreement()
@@ -164,7 +164,7 @@ class ElectionMeter:
         return ended
 
     def _last_sign_of_unlisted(self, last_named: float) -> float:
-        """Return when an unlisted leader last worked. Followers name a dead leader, so only a write proves it."""
+        """Return when a leader that we don't poll last worked. Only a write proves it: followers name dead leaders."""
         written = self._writes.last_ack_before(last_named) or 0.0
         return min(last_named, max(written, last_named - self._election_timeout_s, self._leading_since))
 

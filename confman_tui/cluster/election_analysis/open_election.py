@@ -18,7 +18,7 @@ from confman_tui.cluster.elections import Election, ElectionCause, Fault
 from confman_tui.cluster.states import Poll, PollKind
 
 LEFT_WITHIN_S = 3.0
-"""A member that is gone from the list this soon after the election has left. Consul removes a failed one later."""
+"""An old leader removed from the member list this soon after the election left on purpose, rather than failed."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,10 +32,12 @@ class ElectionStep:
 
 @dataclass(slots=True)
 class OpenElection:
-    """What is known so far about an election in progress, in absolute times."""
+    """An election in progress. Its steps are: leader ``lost``, higher ``term`` seen, a node's ``claim`` to lead, new
+    leader ``serving``, and all nodes ``agree``. All times are absolute."""
 
     fault: Fault | None
     origin: float
+    """The time of the injected fault, or else when the old leader last worked."""
     old_leader: str
     term_before: int | None
     lost: ElectionStep
@@ -49,7 +51,7 @@ class OpenElection:
     new_leader: str | None = None
     term_after: int | None = None
     ended: Election | None = None
-    """The result, once only the recovery is still awaited."""
+    """The measured election, set when it is over and only the throughput recovery is still unknown."""
     load_since: float = 0.0
     """Since when the load had been constant when the leader was lost."""
     last_lost_at: float = 0.0
@@ -59,7 +61,7 @@ class OpenElection:
     """When the old leader first named a leader in a higher term. A cut-off node may raise its term alone."""
     stepped_down: bool = False
     left: bool = False
-    """See `ElectionEvidence.left`."""
+    """Whether the old leader left the cluster, or exited after stepping down."""
     responses: RecentResponses | None = None
     """The responses around the first sign of another leader, once they are complete."""
 

@@ -13,7 +13,7 @@ from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
 
 MAX_TRANSFER_S = 0.7
-"""Less than the default election timeout of etcd, and the shortest of Consul, minus a heartbeat."""
+"""A faster leader change is a transfer: etcd's and Consul's election timeouts, less a heartbeat, are longer."""
 _HANDOVER_S = 0.3
 """How long followers may still name a leader that has closed its port and is handing over."""
 _LEADERLESS_S = 0.2

@@ -15,14 +15,16 @@ Conflict = tuple[Problem, str]
 
 
 class Agreement:
-    """Compares the members. Remembers diverged data until they agree again: under load they can't be compared."""
+    """Finds contradictions between members. A data divergence is remembered until the members agree again, because
+    their data can't be compared under load."""
 
     def __init__(self) -> None:
         self.lists = ListComparison()
+        """Finds contradictions between the member lists that the nodes report."""
         self.hashes: Mapping[str, int] = {}
         """Each member's hash of the data at one revision, by member name."""
         self._revisions: dict[tuple[str, str], tuple[int | None, int | None, int | None]] = {}
-        """By pair of member names: an applied index, and their different revisions at it."""
+        """For each pair of diverged members: (applied index, first member's revision, second member's revision)."""
 
     def compare(
         self, members: Sequence[EndpointReports], membership: Membership, now: float

@@ -1,4 +1,4 @@
-"""From the evidence about each member to the cluster's health, its failure tolerance and the findings. Pure."""
+"""Computes the cluster's health, failure tolerance and findings from the evidence about each member. Pure."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Membe
 from confman_tui.core.quorum import quorum_of
 
 _EXACT_UP_TO: Final = 9
-"""With more voters than this, one with a broken link counts as failed: the exact search is exponential."""
+"""In larger clusters a voter with a broken link simply counts as failed: the exact search is exponential."""
 
 
 def assess(

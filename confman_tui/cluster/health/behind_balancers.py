@@ -32,6 +32,7 @@ class BalancedMembers:
         self._reports.setdefault(response.own_name or "", EndpointReports()).take_poll(response)
 
     def recent(self, membership: Membership, now: float) -> dict[Member, EndpointReports]:
+        """Return the reports of each member that has responded within `RECENT_S`."""
         self._reports = {key: one for key, one in self._reports.items() if one.poll and now - one.poll.sent < RECENT_S}
         return {one: self._reports[one.raft_id] for one in membership.members if one.raft_id in self._reports}
 
@@ -51,7 +52,7 @@ class BalancedMembers:
 
 
 def with_response(member: MemberHealth, reports: EndpointReports) -> MemberHealth:
-    """Return an unlisted member's health, completed by its own response through a balancer."""
+    """Return the health of a member without its own endpoint, updated with its response through a balancer."""
     poll, vitals = reports.poll, reports.vitals
     assert poll is not None
     role = member.role if member.role in (Role.LEADER, Role.LEARNER) else Role.FOLLOWER

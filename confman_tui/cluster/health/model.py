@@ -105,12 +105,13 @@ class MemberEvidence:
     agrees: bool | None = None
     """Whether it agrees with the others on the members, the leader and the data."""
     cut_from: tuple[str, ...] = ()
+    """The names of the voters to which its link is down."""
     unconfirmed_links: tuple[str, ...] = ()
     """The names of the voters whose link to it is not reported yet."""
     conflict: tuple[Problem, str] | None = None
     """The kind and the text of the contradiction in which it takes part."""
     unobservable: tuple[str, ...] = HEALTH_SIGNALS
-    """The `HEALTH_SIGNALS` that this member does not offer. Its role is used instead."""
+    """The `HEALTH_SIGNALS` that can't be observed on this member. Its role decides instead."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -132,9 +133,9 @@ class MemberHealth:
     quota_bytes: int | None = None
     fsync_p99_ms: float | None = None
     fsyncs: int = 0
-    """The number of fsyncs behind ``fsync_p99_ms``."""
+    """The number of fsyncs from which ``fsync_p99_ms`` was computed."""
     latest_fsync_p99_ms: float | None = None
-    """Between the last two scrapes."""
+    """The fsync p99 between the last two scrapes of the member's metrics."""
     latency_ms: float | None = None
     alarms: tuple[str, ...] | None = None
     error: str = ""
@@ -175,14 +176,13 @@ class ClusterHealth:
     at: float
     members: tuple[MemberHealth, ...]
     findings: tuple[HealthFinding, ...] = ()
-    """The worst first."""
     tolerates: int = 0
     """How many more voters may fail, counting only those that are known to work."""
     tolerates_at_most: int = 0
     """The failure tolerance if all unobserved voters and links work."""
     commits_per_s: float | None = None
     settled: bool = True
-    """False while evidence is outstanding that more observation will bring."""
+    """False while observing for longer may still change the result."""
     data_not_compared: str = ""
     """Why `status` did not compare the members' data."""
     data_comparison: str = ""

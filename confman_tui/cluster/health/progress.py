@@ -35,7 +35,7 @@ class CommitCounter:
         return next((at for at, count in self._readings if count > index), inf)
 
     def lag_of(self, applied: int, read_at: float) -> int | None:
-        """Return a member's lag in entries at ``read_at``, ignoring later commits, or all would seem to lag."""
+        """Return how many entries a member was behind at ``read_at``. Entries committed later don't count."""
         for at, count in reversed(self._readings):
             if at <= read_at + SAME_ROUND_S or count <= applied:
                 return max(0, count - applied)

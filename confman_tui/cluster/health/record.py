@@ -10,7 +10,7 @@ from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Probl
 
 @dataclass(frozen=True, slots=True)
 class SeenFinding:
-    """A finding as it first appeared, with all its occurrences."""
+    """A health finding as it first appeared, with how often (``times``) and how long (``seconds``) it occurred."""
 
     finding: HealthFinding
     first_at: float

@@ -14,19 +14,17 @@ from confman_tui.systems.vitals import Vitals
 STALE_S: Final = 30.0
 """Older reports are no evidence, and are no longer shown."""
 DOUBT_S: Final = 1.5
-"""A bad signal is unknown for at least this long before it counts as false: busy machines have hiccups."""
+"""How long a health signal must look bad before it counts as failed: busy machines have brief hiccups."""
 STALLED_S: Final = 4.0
 """A member that is behind and applies nothing for this long does not progress."""
 
 
 @dataclass(slots=True)
 class EndpointReports:
-    """The latest data from one endpoint."""
-
     name: str = ""
     poll: Poll | None = None
     named_since: float = inf
-    """Since when it has named its present leader."""
+    """Since when the node has reported its current leader."""
     failed_at: float = -inf
     failing_since: float = -inf
     """When the first poll of the latest series of failed ones ended."""
@@ -40,6 +38,7 @@ class EndpointReports:
     applied_since: float = inf
     """Since when it has reported its present applied index and revision."""
     has_advanced: bool = False
+    """Whether its applied index or revision was seen to change."""
     metrics: HealthMetrics = field(default_factory=HealthMetrics)
     metrics_at: float = -inf
     metrics_hint: str = ""
@@ -47,9 +46,11 @@ class EndpointReports:
     missing_since: dict[str, float] = field(default_factory=dict)
     """By member ID, when it first reported that a connection was lost."""
     peers_since: float = inf
+    """When its metrics first listed its connected peers."""
     live_peers: tuple[str, ...] = ()
     live_peers_at: float = -inf
     listed: ListedVoters = field(default_factory=ListedVoters)
+    """The voters in the member list that the node last reported."""
     listed_index: int | None = None
     """The first commit index that it reported together with its present list of voters."""
     commits: CommitCounter = field(default_factory=CommitCounter)

@@ -145,7 +145,8 @@ class HealthTracker:
         )
 
     def _served_or_pending(self, view: ClusterView) -> tuple[bool, bool]:
-        """Return (a request succeeded since the view changed, the first check is pending) if a node is unreachable."""
+        """Return whether a request has succeeded since the view changed, and whether the first check is pending. Both
+        are false if all nodes are reachable."""
         if not any(node.state in FAILED_STATES for node in view.nodes):
             return False, False
         reports = [self._reports[node.node] for node in view.nodes]
@@ -231,7 +232,8 @@ class HealthTracker:
     def _unlisted(
         self, member: Member, view: ClusterView, up: Sequence[EndpointReports], listed: Sequence[MemberHealth]
     ) -> MemberHealth:
-        """Assess an unlisted member. A missing link shows it is down; an open one proves nothing (frozen process)."""
+        """Assess a member that has no endpoint. It is down if no peer is connected to it; an open connection proves
+        nothing, since the process may be frozen."""
         behind = self._behind.recent(view.membership, view.at)
         contacts = [
             reports.live_peers

@@ -13,9 +13,9 @@ from typing import Final
 from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape, sum_of
 
 MAX_SPANS_PER_NODE: Final = 1200
-"""20 minutes while polling fast, an hour and a half otherwise."""
+"""Enough for 20 minutes of history while polling fast, or an hour and a half otherwise."""
 SLOW_MS: Final = 250.0
-"""For a heartbeat round or WAL fsync: a quarter of Confman's shortest default election timeout."""
+"""A heartbeat round or WAL fsync is slow from this duration on: a quarter of Confman's shortest election timeout."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,8 +32,6 @@ class Strain:
 
 
 class MetricsHistory:
-    """The latest spans of each node."""
-
     def __init__(self) -> None:
         self._spans: defaultdict[str, deque[NodeActivity]] = defaultdict(partial(deque, maxlen=MAX_SPANS_PER_NODE))
 
@@ -69,7 +67,7 @@ class MetricsHistory:
         return sum_of(self.spans(node, since, until))
 
     def activity_in_run(self, node: str, began: float, ended: float = inf) -> NodeActivity | None:
-        """Sum the spans whose middle lies in the run (its first and last scrapes come late); None without any."""
+        """Sum the spans whose midpoint lies in the run; None if there are none. Scrapes don't align with its edges."""
         return sum_of(
             span for span in self._spans_ending_after(node, began) if began <= (span.since + span.until) / 2 < ended
         )

@@ -14,7 +14,7 @@ STDOUT = 1
 STDERR = 2
 
 _PR_SET_PDEATHSIG = 1
-"""prctl(2); Linux only."""
+"""The prctl(2) option that sets the signal a process gets when its parent dies; Linux only."""
 
 
 def end_with_program() -> list[str]:

@@ -39,8 +39,8 @@ def send(sink: int, message: object) -> None:
 
 
 def receive(source: int, kind: type[_T], within_s: float | None = None) -> _T:
-    """Return the next message without reading beyond it. Raises EOFError, TimeoutError, ValueError (wrong type),
-    OSError."""
+    """Return the next message of type ``kind`` without reading beyond it. Raises EOFError, OSError, TimeoutError after
+    ``within_s`` seconds, or ValueError for a message of another type."""
     deadline = time.monotonic() + within_s if within_s is not None else None
     poll = select.poll()
     poll.register(source, select.POLLIN)

@@ -31,16 +31,15 @@ from confman_tui.core.local_limits import LocalLimit
 from confman_tui.core.secret_variables import SECRET_VARIABLES
 
 EXCLUDED_ENV_PREFIXES = ("CONFMAN", "LOCUST_")
-"""The first prefix covers the API key; Locust's variables would change a worker's behaviour."""
+"""Children do not inherit these variables: CONFMAN… includes the API key, and LOCUST_… would change a worker's
+behaviour."""
 KILL_TIMEOUT_S = 5.0
-"""Only a hanging system takes longer to end a killed process."""
+"""How long to wait for a killed process to exit. It takes longer only if the system hangs."""
 _EXIT_CODE_WAIT_S = 0.2
-"""A child's pipes close a moment before its exit code is available."""
+"""How long to wait for a child's exit code, which is available only a moment after its pipes close."""
 
 
 class ChildProcess(subprocess.Popen[bytes]):
-    """A child process, created by `start`."""
-
     @property
     def command_line(self) -> str:
         return shlex.join(cast(Sequence[str], self.args))
@@ -119,7 +118,8 @@ def start(
 
 
 def child_environment() -> dict[str, str]:
-    """Return a child's environment: no `EXCLUDED_ENV_PREFIXES` or credentials, and this package on the path."""
+    """Return a child's environment variables: this process's, without credentials and `EXCLUDED_ENV_PREFIXES`, and with
+    this package on PYTHONPATH unless it is installed."""
     variables = {
         name: os.environ[name]
         for name in os.environ.keys() - SECRET_VARIABLES

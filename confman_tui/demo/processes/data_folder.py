@@ -33,8 +33,8 @@ class _Layout(msgspec.Struct):
 
 
 class DataFolder:
-    """A demo cluster's locked data folder: ``cluster.json`` (the node count) and ``node-1``, ``node-2`` … (their
-    files)."""
+    """A demo cluster's locked data folder. It holds ``cluster.json`` with the node count, and a subfolder for each
+    node's files (``node-1``, ``node-2`` …)."""
 
     def __init__(self, path: Path, nodes: int, *, temporary: bool, lock: int) -> None:
         self.path = path
@@ -42,13 +42,12 @@ class DataFolder:
         self._lock = lock
         self._remover: ChildProcess | None = None
         self.nodes = [path / f"node-{number}" for number in range(1, nodes + 1)]
+        """The subfolder of each node."""
 
     @classmethod
     def temporary(cls, nodes: int, system: str = "confman") -> DataFolder:
-        """Create a folder that `close` removes, or a helper process if this program is killed.
-
-        Also removes abandoned folders. Raises UsageError.
-        """
+        """Create a temporary folder. `close` removes it; if this program is killed, a helper process does. Also removes
+        the folders that killed programs left behind. Raises UsageError."""
         remove_abandoned_folders()
         try:
             path = Path(tempfile.mkdtemp(prefix=f"{_PREFIX}{os.getpid()}-"))
@@ -198,7 +197,8 @@ def remove_abandoned_folders() -> None:
 
 
 def remove_unused(path: Path) -> None:
-    """Remove this user's temporary folder if unlocked, else raise OSError. A pid check fails across pid namespaces."""
+    """Remove a temporary folder that belongs to this user; raise OSError if a process still holds its lock. The lock
+    decides, because the owner's pid means nothing in another pid namespace."""
     if path.is_symlink() or path.stat().st_uid != os.getuid():
         return
     with contextlib.ExitStack() as stack:

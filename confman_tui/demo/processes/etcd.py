@@ -100,7 +100,8 @@ class EtcdCluster(ProcessCluster):
         }
 
     def stop(self, timeout_s: float = 0.0) -> None:
-        """Kill the nodes: in a graceful shutdown the last ones would wait in vain. Acknowledged writes are on disk."""
+        """Kill the nodes, because in a graceful shutdown the last ones would wait for peers that are gone. Acknowledged
+        writes are already on disk."""
         with self._lock:
             for node in self._nodes.values():
                 if node.process is not None:

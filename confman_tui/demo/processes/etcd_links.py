@@ -31,6 +31,7 @@ class EtcdLinks:
         self._slowed: dict[str, float] = {}
         self._cut: set[tuple[str, str]] = set()
         self.relay: ChildProcess | None = None
+        """The process that delays or blocks the members' traffic; None if they connect directly."""
 
     def start_relay(self) -> None:
         """Start the relay and wait until it listens; raises OSError or FaultRefusedError."""
@@ -41,6 +42,7 @@ class EtcdLinks:
         self._update_relay()
 
     def connect(self, member: str) -> None:
+        """Create the symbolic links through which a member reaches its peers' sockets."""
         for peer in self._members:
             link = self._folder / member / f"{peer}:0"
             link.unlink(missing_ok=True)

@@ -15,7 +15,6 @@ from confman_tui.demo.storage.disk import DamagedError
 
 LOG_FILE = "node.log"
 _PREFIX = re.compile(r"^[\d-]+ [\d:,.]+ [A-Z]+ (\| )?[\w./]+: ")
-"""The time, level and logger at the start of a log line."""
 _TRACEBACK_PREFIXES = ("\t", "goroutine ", "go.", "github.com/", "created by ", "panic: ", "main.", "runtime.")
 """Each non-empty line of the traceback after etcd's last message starts with one of these."""
 _LOG_TAIL_BYTES = 64 * 1024

@@ -44,6 +44,7 @@ class NodeProcess:
     paused: bool = False
     isolated: bool = False
     impaired: bool = False
+    """Whether the node's Raft links are delayed, lossy or partly cut."""
     killed: bool = False
     """Killed or stopped by this program."""
     end_reported: bool = False
@@ -201,7 +202,8 @@ class ProcessCluster:
             return tuple(node.url for node in self._nodes.values() if node.exit_code is not None)
 
     def take_ended(self) -> tuple[EndedNode, ...]:
-        """Return the unexpected exits not reported yet; nothing while another operation on the nodes is running."""
+        """Return the nodes that exited unexpectedly since the last call. Returns an empty tuple, without waiting, while
+        another thread is operating on the nodes."""
         if not self._lock.acquire(blocking=False):
             return ()
         try:
@@ -303,7 +305,7 @@ class ProcessCluster:
             return f"pid {found.pid}{state}: {found.process.command_line}"
 
     def prepare(self, node: str) -> None:
-        """Do nothing: the node's process is already known."""
+        """Do nothing: no process has to be looked up before a fault, because this cluster started the nodes itself."""
 
     def _find(self, node: str) -> NodeProcess:
         found = self._nodes.get(node.rstrip("/"))

@@ -17,7 +17,8 @@ PORT_STEP = 100
 
 
 def choose_ports(nodes: int, ports: Sequence[int] | Literal["auto"] | None) -> tuple[int, ...]:
-    """Return a port per node: free ones for "auto"; 6100, 6200 … for None (free ones if taken). Raises UsageError."""
+    """Return a port for each node. "auto" picks free ports; None picks 6100, 6200 and so on, or free ports if one of
+    those is taken. Raises UsageError."""
     if ports is None:
         usual = tuple(FIRST_PORT + PORT_STEP * number for number in range(nodes))
         try:
@@ -40,7 +41,8 @@ def choose_ports(nodes: int, ports: Sequence[int] | Literal["auto"] | None) -> t
 
 
 def _free_ports(count: int) -> tuple[int, ...]:
-    """Return free ports below the kernel's ephemeral range, where a client could take a killed node's port."""
+    """Return free ports below the kernel's ephemeral range. Within that range, an outgoing connection could take a
+    killed node's port."""
     low = 32768
     with contextlib.suppress(OSError, ValueError):
         low = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])

@@ -23,7 +23,7 @@ from confman_tui.core.child_process.inside import STDIN, STDOUT, end_with_progra
 from confman_tui.core.child_process.pipes import MessagePipe, receive
 
 MAX_BUFFERED_BYTES = 4 * 1024 * 1024
-"""For each direction of a connection. Beyond it the relay stops reading, so the sender has to wait."""
+"""The buffer limit for each direction of a connection. Beyond it the relay stops reading, so the sender has to wait."""
 _CHUNK_OVERHEAD = 128
 """Bytes of memory that a buffered chunk needs besides its data."""
 
@@ -51,7 +51,7 @@ class _Side(asyncio.Protocol):
         self._member = member
         self._transport: asyncio.Transport | None = None
         self._buffer: deque[tuple[float, bytes]] = deque()
-        """Chunks with their arrival times. An empty one is the end of the stream."""
+        """Chunks that wait to be forwarded, with their arrival times. An empty chunk marks the end of the stream."""
         self._buffer_bytes = 0
         self._timer: asyncio.TimerHandle | None = None
         self._delay_s = 0.0
@@ -132,8 +132,9 @@ class Relay:
     def __init__(self, network: Network) -> None:
         self.network = network
         self.ends: set[_Side] = set()
+        """Both sides of every relayed connection that is open."""
         self._servers: list[asyncio.Server] = []
-        """uvloop closes a Unix server that nothing refers to."""
+        """Kept only as references, because uvloop closes a Unix server that nothing refers to."""
         self._dialing: set[asyncio.Task[None]] = set()
 
     async def listen(self, members: Sequence[str]) -> None:

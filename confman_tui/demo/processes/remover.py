@@ -1,8 +1,6 @@
-"""A small process that outlives a killed program and removes its demo cluster's temporary folder.
-
-Its standard input closes when the program ends. It first kills the nodes that still use the folder, which only Linux
-does by itself.
-"""
+"""A small process that outlives a killed program and removes its demo cluster's temporary folder. Its standard input
+closes when the program ends. It first kills the nodes that still use the folder, because only on Linux do they die with
+the program automatically."""
 
 from __future__ import annotations
 

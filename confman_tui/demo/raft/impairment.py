@@ -85,8 +85,8 @@ class Impairment:
             send(message)
 
     def loses_incoming(self, message: Message) -> bool:
-        """Decide whether to drop a peer's message. Random loss spares snapshot parts, as PySyncObj joins them without
-        checking for gaps."""
+        """Decide whether to drop a peer's message. Random loss never drops parts of a snapshot, because PySyncObj
+        concatenates them without checking for gaps."""
         if self._deaf:
             return True
         return self._loss > 0 and "serialized" not in message and random.random() < self._loss

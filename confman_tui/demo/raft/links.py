@@ -246,11 +246,9 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
             self.send(node, {"type": "ping"})
 
     def disconnect_silent_peers(self, *, restart_wait: bool) -> None:
-        """Count peers as disconnected after a long silence; a paused node's links stay up.
-
+        """Count peers as disconnected after a long silence, which is needed because a paused node's sockets stay open.
         A node that sees no peer starts no elections, so terms don't rise while the others are paused. ``restart_wait``
-        is for when this process itself was not running.
-        """
+        resets the silence timers instead; pass it when this process itself was paused."""
         assert self._loop is not None
         now = self._loop.time()
         for name in tuple(self._connected):

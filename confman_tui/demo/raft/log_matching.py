@@ -76,5 +76,6 @@ def _with_entries_after(
 
 
 def next_index_response(index: int) -> Message:
-    """Return a follower's response that its log matches up to ``index``, the entry that it needs next."""
+    """Return a follower's response that its log matches the leader's before ``index``, and that it needs this entry
+    next."""
     return {"type": "next_node_idx", "next_node_idx": index, "reset": False, "success": True}

@@ -41,10 +41,12 @@ log = logging.getLogger(__name__)
 
 DEFAULT_HEARTBEAT_S = 0.1
 BATCH_BYTES = 4 * 1024 * 1024
-"""Approximate size of one message to a follower: both nodes hold it in memory. It grows with the largest entry and must
-exceed it, because PySyncObj would send a larger entry in parts, and marks the last part wrongly."""
+"""Approximate size limit of one message to a follower; both nodes hold the message in memory. The limit is raised above
+the size of the largest log entry, because PySyncObj would split a larger entry into parts and mark the last part
+wrongly."""
 COMPACT_AT_JOURNAL_BYTES = 64 * 1024 * 1024
-"""The journal is held in memory, so it is compacted at this size, if also half the size of the values."""
+"""The journal is held in memory, so it is compacted once it exceeds both this size and half the total size of the
+stored values."""
 STALL_S = 0.5
 """A node that didn't run for this long was paused or had no CPU, so its timers say nothing about the others."""
 
@@ -68,7 +70,7 @@ class RaftNode:
         self._metrics = metrics = RaftMetrics()
         self._rounds = HeartbeatRounds(metrics, 1 + len(settings.peers))
         self._round_to_echo = 0
-        """The heartbeat round of the message that is being handled."""
+        """The number of the heartbeat round in the leader's current message, to be sent back in the response."""
         self._writes = PendingWrites()
         self._heap = HeapTrimmer()
         self._reads = ReadBarrier(settings.name, self, self._links)
@@ -287,6 +289,7 @@ class RaftNode:
     # -- ticks
 
     def wake(self) -> None:
+        """Schedule a tick for the event loop's next iteration."""
         if not self._tick_soon and not self._closed:
             assert self._loop is not None
             self._tick_soon = True
@@ -342,7 +345,8 @@ class RaftNode:
             self.wake()
 
     def _entries_before_compaction(self) -> int:
-        """Return a threshold in proportion to a snapshot's cost, so that the cost per write stays constant."""
+        """Return the log length that triggers compaction. It grows with the store, like a snapshot's cost, so that the
+        cost per write stays constant."""
         if self._internals.log.size > max(COMPACT_AT_JOURNAL_BYTES, self._store.characters // 2):
             return 0
         return max(self._settings.compact_after, len(self._store))

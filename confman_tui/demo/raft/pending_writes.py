@@ -21,6 +21,7 @@ class PendingWrites:
         self._futures: set[asyncio.Future[WriteResult]] = set()
 
     async def result_of(self, replicate: Callable[[CommitCallback], None]) -> WriteResult:
+        """Start a write by calling ``replicate``, and wait for its commit or a timeout."""
         loop = asyncio.get_running_loop()
         future: asyncio.Future[WriteResult] = loop.create_future()
         self._futures.add(future)

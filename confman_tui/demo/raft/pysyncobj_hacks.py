@@ -128,8 +128,8 @@ class SyncObjInternals:
         self._core._SyncObj__sendAppendEntries()
 
     def tick(self, *, may_start_election: bool) -> None:
-        """Run one PySyncObj tick. The flag is needed as the election deadline can pass after the caller has checked
-        it."""
+        """Run one PySyncObj tick. Unless ``may_start_election`` is set, no election starts, even if the election
+        deadline has passed since the caller checked it."""
         deadline = self.election_deadline
         if not may_start_election:
             self.election_deadline = float("inf")

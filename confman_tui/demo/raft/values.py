@@ -36,7 +36,8 @@ class RaftSettings:
     peers: tuple[str, ...]
     election_timeout_s: tuple[float, float]
     compact_after: int
-    """Entries in the log before it is replaced by a snapshot; more when there are more entries in the store."""
+    """The number of log entries that triggers a snapshot. If the store has more keys than this, their number is used
+    instead."""
     first_election: bool
     """Whether the whole cluster is starting: elect as soon as all nodes are connected, instead of after a timeout."""
     fsync: bool = False

@@ -50,8 +50,8 @@ def decoded_path(raw_path: str) -> str:
 
 
 def redirect_location(base: str, path: str, query: str) -> str | None:
-    """Return a redirect's address from a decoded `path` and a raw `query`; None if not ASCII (Confman then sends
-    500)."""
+    """Return a redirect's address from a decoded `path` and a raw `query`. Return None if the address is not ASCII, in
+    which case Confman responds with 500."""
     address = base + _STAYS_ESCAPED.sub(lambda match: f"%{ord(match[0]):02X}", path)
     if query:
         address += "?" + _unescaped(query)

@@ -84,7 +84,8 @@ def method_not_allowed(allowed: bytes, *, head: bool) -> AsgiResponse:
 
 
 def preflight(headers: Iterable[tuple[bytes, bytes]]) -> AsgiResponse | None:
-    """Return an allow-all CORS preflight response (`Api` adds allow-origin), or None without an origin or a method."""
+    """Return a response that allows any CORS preflight request, or None if the headers lack an origin or a requested
+    method. The caller adds the allow-origin header."""
     sent = dict(headers)
     method = sent.get(b"access-control-request-method")
     if method is None or b"origin" not in sent:
@@ -129,7 +130,7 @@ def no_leader() -> AsgiResponse:
 
 
 def read_barrier_failed() -> AsgiResponse:
-    """Return the 503 of a node that can't know which log entries it lacks."""
+    """Return the 503 of a node that lacks log entries and so can't serve consistent reads."""
     response = problem(
         503, "Read barrier failed", "This node can't serve consistent reads now. Please try again later."
     )

@@ -18,7 +18,7 @@ class DamagedError(Exception):
     """A node's stored data is damaged, so the node must not start."""
 
     def __init__(self, path: Path, why: str, at: int | None = None) -> None:
-        """``why`` ends the message's sentence; ``at`` is the first damaged byte, if known."""
+        """The message is "PATH is damaged: WHY". ``at`` is the offset of the first damaged byte, if known."""
         place = "" if at is None else f" at byte {at}"
         super().__init__(f"{path.absolute()} is damaged{place}: {why}")
         self.path = path
@@ -26,7 +26,7 @@ class DamagedError(Exception):
 
 
 def open_regular_file(path: Path, flags: int) -> int:
-    """Open a file (O_CREAT: for this user only). Raises OSError, or DamagedError for a link or a special file."""
+    """Open a file, with mode 0600 if it is created. Raises OSError, or DamagedError for a link or a special file."""
     try:
         fd = os.open(path, flags | _SAFE_OPEN_FLAGS, 0o600)
     except OSError:

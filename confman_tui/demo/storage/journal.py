@@ -54,7 +54,6 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         contents = journal_file.read(disk.read_regular_file(self._path), self._path)
         self._entries = contents.entries
         self._ends = contents.ends
-        """The byte offset at which each entry's record ends."""
         self._largest = max((len(command) for command, _, _ in self._entries), default=0)
         if contents.torn_tail:
             log.warning("%s: cut off %s", self._path.absolute(), contents.torn_tail)

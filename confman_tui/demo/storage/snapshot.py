@@ -29,14 +29,16 @@ log = logging.getLogger(__name__)
 
 SLICE_ROWS = 200
 SLICE_CHARACTERS = 512 * 1024
-"""Max rows and bytes of values in a slice (its last row may exceed them), so that writing takes a few ms."""
+"""A snapshot is written in slices of at most this many rows and characters of values, so that each takes only a few ms.
+A slice's last row may exceed the character limit."""
 SLICE_PAUSE_S = 0.004
 PART_BYTES = 1024 * 1024
 RETRY_S = 10.0
 """Seconds until the next attempt after a failed snapshot; the journal just grows in the meantime."""
 
 Part = tuple[bytes, int, bool]
-"""A part of a snapshot file: its bytes, their offset, and whether the file has ended (then without bytes)."""
+"""A chunk of a snapshot file in transfer: its bytes, their offset, and an end-of-file flag. The final chunk has no
+bytes."""
 
 
 class _SnapshotInProgress(NamedTuple):
@@ -68,7 +70,8 @@ class Snapshots:
         self._outgoing: dict[Hashable, BinaryIO] = {}
         self._incoming: BinaryIO | None = None
         self._loaded: LastEntries | None = None
-        """Set when the store already holds the file's state: the result of the next `deserialize`."""
+        """What the next `deserialize` returns without reading the file, because the store has already loaded it;
+        otherwise None."""
         self.rejection_reason = ""
         """Why the leader's last snapshot was unusable, or empty. While set, the store lacks compacted entries."""
 
@@ -156,8 +159,8 @@ class Snapshots:
     # -- reading
 
     def load(self) -> LastEntries | None:
-        """Load the file, if any, into the store before PySyncObj starts. DamagedError or OSError leave the store
-        unchanged."""
+        """Load the snapshot file, if there is one, into the store before PySyncObj starts. Raises DamagedError or
+        OSError, leaving the store unchanged."""
         if not self._file.exists() and not self._file.is_symlink():
             return None
         self._loaded = self._load(self._file)
@@ -170,7 +173,8 @@ class Snapshots:
         return LastEntries(head.previous, head.last)
 
     def deserialize(self) -> tuple[None, RaftEntry, RaftEntry, tuple[()]]:
-        """Return the last two log entries in the loaded state, and no cluster (membership is fixed)."""
+        """Load the snapshot unless that is done, and return PySyncObj's tuple: no state (the store holds it), the last
+        two log entries, and no member list (membership is fixed)."""
         loaded, self._loaded = self._loaded, None
         if loaded is None:
             loaded = self._load(self._file)

@@ -37,11 +37,9 @@ def open_storage(folder: Path, store: Store, *, fsync: bool) -> Storage:
 
 
 def align_journal(journal: NodeJournal, snapshot_end: LastEntries) -> None:
-    """Shorten the journal to begin where the snapshot ends, before PySyncObj sees either.
-
-    After a kill between writing a snapshot and shortening the journal, the journal begins earlier. PySyncObj would
-    consider it another cluster's and empty it, with the acknowledged entries after the snapshot.
-    """
+    """Shorten the journal to begin where the snapshot ends, before PySyncObj sees either. If the node was killed
+    between writing a snapshot and shortening the journal, the journal begins earlier. PySyncObj would take it for
+    another cluster's and empty it, losing the acknowledged entries after the snapshot."""
     if not len(journal):
         return
     at = snapshot_end.previous[1] - journal[0][1]

@@ -16,7 +16,7 @@ class StoredNamespace(NamedTuple):
     description: str | None
     owner: str
     created_at: str
-    """In the form that reads return: with milliseconds and offset."""
+    """A timestamp in the form that reads return, with milliseconds and UTC offset."""
 
 
 class StoredEntry(NamedTuple):
@@ -50,7 +50,7 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
         super().__init__()
         self._namespaces: dict[str, StoredNamespace] = {}
         self._entries: dict[tuple[str, str], StoredEntry] = {}
-        """In the order in which the keys were created."""
+        """The entries by namespace and key, in the order in which the keys were created."""
         self._keys: dict[str, dict[str, None]] = {}
         """The keys of each namespace, so that listing or deleting one doesn't walk them all."""
         self.characters = 0

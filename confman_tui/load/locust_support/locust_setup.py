@@ -40,7 +40,7 @@ def prepare_locust() -> None:
 
 
 class _StubTlsContext:
-    """An unused TLS context that loads no certificates."""
+    """A stand-in for a TLS context that is never used, and so loads no certificates."""
 
     def load_verify_locations(self, cafile: str) -> None:
         """Do nothing: the context is never used."""
@@ -48,8 +48,8 @@ class _StubTlsContext:
 
 @contextlib.contextmanager
 def _without_web_ui_and_cas() -> Iterator[None]:
-    """Keep Locust from importing Flask and loading the CAs of `HttpUser`: both are unused here, and double its import
-    time. Unnecessary once Locust loads them on demand."""
+    """Keep Locust from importing Flask and from loading the CA certificates for `HttpUser`: both are unused here, and
+    they double its import time. Unnecessary once Locust loads them on demand."""
     if "locust" in sys.modules:
         yield
         return

@@ -37,18 +37,20 @@ class Meter:
     """Listens to Locust's events and produces a worker's per-second counts."""
 
     schedule: Schedule | None = None
-    """A locustfile is always a closed loop."""
+    """Always None: a locustfile's users set their own pace, so there is no fixed-rate schedule."""
 
     def __init__(self, plan: RunPlan, stats: Any) -> None:
-        """Take over the logging into ``stats``, which the file's listeners may read: Locust's own is unbounded."""
+        """Take over the logging of requests into ``stats``, because Locust's own logging has no limit on distinct names
+        and error texts. The locustfile's listeners can still read ``stats``."""
         self.recorder = Recorder(now())
         self.stalls = StallMeter()
         self.in_flight: dict[int, float] = {}
         self.users: dict[Any, tuple[int, Any]] = {}
         """Each user's number and `User` object, by its greenlet."""
         self.nodes: dict[str, str] = {}
+        """Each node's short name for error texts, by its base URL."""
         self.trouble = ""
-        """A failure that suggests an outage, until the worker has reported it."""
+        """The text of the latest failure that suggests an outage; empty once the worker has reported it."""
         self.errors: dict[tuple[str, ...], TaskError] = {}
         self.unreported_stats: Any = RequestStats(use_response_times_cache=False)
         self._stats_loggers = [(one.log_request, one.log_error) for one in (stats, self.unreported_stats)]
@@ -63,7 +65,8 @@ class Meter:
         self.nodes = dict(short_names(nodes))
 
     def sanitize(self, text: object, longest: int = 200) -> str:
-        """Return the file's text as one safe line, without the API key."""
+        """Return text that came from the locustfile as one printable line of limited length, with the API key
+        hidden."""
         return sanitize_text(str(text).replace(self._api_key, "(hidden)") if self._api_key else str(text), longest)
 
     def track_in_flight(self, request: Callable[..., Any], number: int) -> Callable[..., Any]:
@@ -81,6 +84,7 @@ class Meter:
         return timed_request
 
     def oldest_s(self, at: float) -> float:
+        """Return the age in seconds of the oldest request in flight, or 0 without any."""
         return max(0.0, at - next(iter(self.in_flight.values()), at))
 
     def on_request(

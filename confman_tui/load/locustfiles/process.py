@@ -26,9 +26,9 @@ from confman_tui.settings.tiers import TIERS, namespaces_of
 from confman_tui.workloads.data.key_registry import write_registry
 
 IMPORT_TIMEOUT_S = 60.0
-"""Time limit of a file's import, and of its ``init`` listeners."""
+"""The time limit for importing a locustfile, and also for running its ``init`` listeners."""
 MAX_OUTPUT_BYTES = 1 << 20
-"""Only the end of a worker's output is saved."""
+"""How much of the end of a worker's output is saved."""
 
 
 class WorkerProcess:

@@ -39,6 +39,7 @@ class LocustfileRun:
 
     def __init__(self, board: TargetBoard, on_notice: Callable[[str], None]) -> None:
         self.began: float | None = None
+        """When the users started; None before that."""
         self._board = board
         self._on_notice = on_notice
         self._workers: list[WorkerProcess] = []
@@ -70,6 +71,7 @@ class LocustfileRun:
         return digest
 
     def attach(self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None) -> None:
+        """Set the plan and the callbacks that `execute` will use."""
         self._plan = plan
         self._on_sample = on_sample
         self._report_trouble: Callable[[str], None] = getattr(observer, "trouble", lambda what: None)
@@ -82,7 +84,8 @@ class LocustfileRun:
         return EngineHealth(self.began is not None, self._end.is_set(), users, in_flight)
 
     def stop(self, within_s: float | None = None) -> None:
-        """Stop the users; with ``within_s`` the program is ending, and the workers get little time."""
+        """Stop the users. ``within_s`` is given when the program is exiting: the workers are then killed shortly after
+        that many seconds."""
         self._end.set()
         if within_s is not None:
             self._kill_at = min(self._kill_at, now() + within_s + _SHUTDOWN_TIMEOUT_S)

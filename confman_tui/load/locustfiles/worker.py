@@ -42,9 +42,9 @@ from confman_tui.load.workers.protocol.messages import BeginRun, EndRun, Trouble
 
 TICK_S = 0.05
 STALL_THRESHOLD_S = 1.0
-"""A request in flight for longer makes the program poll and probe faster."""
+"""A request that is in flight for longer is reported as stalled, which makes the program check the nodes more often."""
 ON_STOP_GRACE_S = 1.0
-"""Requests of ``on_stop`` count if they end within this time."""
+"""Requests that a user's ``on_stop`` sends are counted if they end within this time."""
 
 
 class LocustfileRunner(LocalRunner):
@@ -60,7 +60,8 @@ class LocustfileRunner(LocalRunner):
         self._next_number = 0
 
     def set_targets(self, targets: Targets) -> None:
-        """Move each user to its node, unless the file has pointed its client elsewhere."""
+        """Point each user at the node that it should use now, unless the locustfile has set another address on its
+        client."""
         self._targets = targets
         self._meter.set_nodes(targets.nodes)
         for number, user in self._meter.users.values():

@@ -9,7 +9,8 @@ from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.load.run_model import SecondSample
 
 _MIN_SAMPLE_S = 0.2
-"""Shorter samples (a run's last moment) are left out: their CPU shares reflect mostly the clock's granularity."""
+"""Shorter samples, which occur at the end of a run, are left out: their CPU shares mostly reflect the clock's
+granularity."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,7 +23,8 @@ class MeanAndMax:
 
 @dataclass(frozen=True, slots=True)
 class GeneratorUse:
-    """What the generator and its machine used over a run. CPU of single threads and processes in cores."""
+    """The resources that the load generator and its machine used over a run. The CPU use of a thread or a process is in
+    cores."""
 
     gauges: Mapping[str, MeanAndMax]
     worker_cpu: Mapping[str, MeanAndMax] = field(default_factory=dict)
@@ -42,8 +44,9 @@ GAUGES = (
     "in_flight",
     "oldest_in_flight_s",
 )
-"""The gauges' names in files. ``machine_cpu`` is a share of all cores, other CPU gauges are in cores, and waits are
-shares of time."""
+"""The gauges' names in result files. ``machine_cpu`` is a share of all cores, other CPU gauges are in cores, and waits
+for a core are shares of time. The lags are the event-loop delays of the load (hub), the session (conductor) and the TUI
+(screen)."""
 
 
 def gauges_of(sample: SecondSample, generator: GeneratorSample | None) -> dict[str, float | None]:
@@ -78,8 +81,6 @@ class _WeightedMeans:
 
 
 class GeneratorUseTotals:
-    """Adds up the gauges of a run's seconds."""
-
     def __init__(self) -> None:
         self._gauges, self._workers, self._nodes = _WeightedMeans(), _WeightedMeans(), _WeightedMeans()
         self._empty = True

@@ -57,7 +57,7 @@ class LatencyCounts:
 
     @property
     def greatest(self) -> int | None:
-        """The exact maximum; None if nothing was counted."""
+        """The exact maximum latency in µs; None if nothing was counted."""
         return self._max_us if self._total else None
 
     @classmethod

@@ -25,7 +25,8 @@ class UsersState(Protocol):
     stalls: StallMeter
     schedule: Schedule | None
 
-    def oldest_s(self, at: float) -> float: ...
+    def oldest_s(self, at: float) -> float:
+        """Return the age in seconds of the oldest request in flight, or 0 without any."""
 
 
 class Recorder:
@@ -36,7 +37,8 @@ class Recorder:
         self._reads_ok = 0
         self._reads_failed = 0
         self._last_read_mark = (started, 0, 0)
-        """When reads were last marked, and how many of this second had succeeded and failed by then."""
+        """The time of the last `mark_reads` call, and how many reads of this second had succeeded and failed by
+        then."""
 
     @property
     def second_start(self) -> float:
@@ -44,6 +46,7 @@ class Recorder:
 
     @property
     def pending_requests(self) -> int:
+        """The number of requests counted so far in the current second."""
         return self._second.requests
 
     def on_request(
@@ -92,7 +95,8 @@ class Recorder:
         add_counts(second.failures, {(kind, failure.cause, failure.text): 1})
 
     def mark_reads(self, at: float) -> None:
-        """Record how many reads ended since the last mark: elections need a finer resolution than seconds."""
+        """Record how many reads ended since the previous call: measuring elections needs a finer resolution than
+        seconds."""
         since, ok, failed = self._last_read_mark
         self._last_read_mark = (at, self._reads_ok, self._reads_failed)
         more_ok, more_failed = self._reads_ok - ok, self._reads_failed - failed

@@ -25,7 +25,7 @@ from confman_tui.core.local_limits import LocalLimit
 from confman_tui.load.run_model import CAUSE_TEXT, LOCAL_CAUSES, Cause, RunPlan, SecondSample
 
 CPU_LIMIT = 0.90
-"""Share of one core above which a thread or a worker sets the pace itself."""
+"""The share of one core above which a thread or a worker, rather than the cluster, limits the load."""
 LAG_LIMIT_S = 0.020
 """Delay of the load's event loop above which latencies describe this program rather than the cluster."""
 MIN_DURATION_S = 3.0
@@ -37,7 +37,7 @@ HALF_IDLE_MACHINE_CPU = 0.60
 HIGH_CPU_WAIT = 0.10
 """Share of time spent waiting for a core at which further processes would only wait as well."""
 _SLACK_S = 0.05
-"""Three samples on a grid of seconds may cover a moment less than 3 s."""
+"""The tolerance for `MIN_DURATION_S`: three one-second samples may cover slightly less than 3 s."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,10 +105,12 @@ class _SaturatedPeriod:
     """Accumulates the seconds in which the generator was over a limit, of one period or of several."""
 
     sums: defaultdict[str, float] = field(default_factory=partial(defaultdict, float))
-    """Seconds per `GeneratorLimit`, and time-weighted sums: the thread's ``cpu``, its or the busiest worker's ``wait``
-    for a core and, for the ``known`` seconds, the CPU of the ``machine``, of ``others`` and of ``nodes``."""
+    """Running sums by name. Each `GeneratorLimit` maps to the seconds spent over it, and ``known`` to the seconds in
+    which the machine's CPU use was known. The others are weighted by time: ``cpu`` is the load thread's CPU use,
+    ``wait`` the wait for a core, and ``machine``, ``others`` and ``nodes`` are the CPU use of the machine, other
+    programs and local nodes."""
     worst_worker: tuple[float, float] = (0.0, 0.0)
-    """CPU and wait of the busiest worker."""
+    """The busiest worker's CPU use in cores, and the share of time that it waited for a core."""
     busy_workers: set[str] = field(default_factory=set)
     workers: int = 0
     worst_lag_s: float = 0.0
@@ -163,6 +165,7 @@ class _SaturatedPeriod:
 
     @property
     def is_significant(self) -> bool:
+        """Whether the period lasted long enough, or a request could not be sent in it."""
         return bool(self.unsent_requests) or self.seconds >= MIN_DURATION_S - _SLACK_S
 
     def to_generator_bound(self, plan: RunPlan, cores: int) -> GeneratorBound:
@@ -183,7 +186,6 @@ class _SaturatedPeriod:
         return GeneratorBound(max(round(self.seconds), 1), reason, advice)
 
     def _mean(self, name: str) -> float:
-        """Return a machine-wide gauge's mean over the seconds in which it was known."""
         return self.sums[name] / self.sums["known"] if self.sums["known"] else 0.0
 
     @property

@@ -32,7 +32,7 @@ Latencies = Annotated[
 ]
 """How many requests took each number of µs."""
 WorkerTimeShares = Annotated[dict[Text, Annotated[float, Meta(ge=0, le=1e6)]], Meta(max_length=1)]
-"""A share of one core or of the time, under the name of the one worker that reports it."""
+"""Maps the reporting worker's name to its share of one core, or to the share of time that it waited for a core."""
 FailureKey = tuple[OperationKind, Cause, Text]
 """The operation, why it failed, and the normalised text."""
 
@@ -67,7 +67,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     uncorrected: Latencies = {}
     """Latencies from each request's actual start; empty in a closed loop."""
     read_marks: Annotated[list[Number], Meta(max_length=20_000)] = []
-    """Reads at a finer resolution, in groups of four: from, to (ms since ``start``), succeeded, failed."""
+    """Read counts per short interval, flattened in groups of four: the interval's start and end (ms since ``start``),
+    the successful reads, and the failed reads."""
     failures: Annotated[
         dict[FailureKey, Annotated[int, Meta(ge=1, le=MAX_REQUESTS_PER_SECOND)]], Meta(max_length=512)
     ] = {}
@@ -78,17 +79,20 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     oldest_in_flight_s: Seconds = 0.0
     engine_cpu: Seconds = 0.0
     hub_lag_s: Seconds = 0.0
+    """The longest delay of a timer on gevent's event loop."""
     not_started: Annotated[int, Meta(ge=0, le=10**12)] = 0
-    """Open loop: the backlog at the second's end; see `Schedule.not_started`."""
+    """Open loop: how many requests were due by the second's end and had not begun."""
     schedule_lag_s: Seconds = 0.0
     rate: Annotated[float, Meta(ge=0, le=MAX_RATE)] = 0.0
     """The target requests per second at the second's end; 0 in a closed loop."""
     worker_cpu: WorkerTimeShares = {}
     worker_wait: WorkerTimeShares = {}
     client_stall_s: Seconds = 0.0
-    """With `stalled` and `still_stalled`, the second's `Stalls`."""
+    """The longest time that one user waited for a successful request."""
     stalled: Annotated[list[Number], Meta(max_length=2 * MAX_USERS)] = []
+    """The numbers of the users that had a failed request or waited at least a second."""
     still_stalled: UserCount = 0
+    """How many stalled users are still waiting at the second's end."""
     named: Annotated[dict[Text, OperationCounts], Meta(max_length=100)] = {}
     """A locustfile's requests by type and name; `by_node` counts them too."""
 
@@ -130,6 +134,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
         self.start = start
 
     def reads_within(self) -> tuple[tuple[float, float, int, int], ...]:
+        """Return `read_marks` as (start, end, succeeded, failed), with absolute times."""
         marks = iter(self.read_marks)
         return tuple(
             (self.start + since / 1000, self.start + until / 1000, ok, failed)

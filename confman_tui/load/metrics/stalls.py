@@ -21,6 +21,7 @@ class Stalls(NamedTuple):
     longest_s: float
     stalled_users: list[int]
     ongoing: int
+    """How many users are still stalled at the end of the interval."""
 
 
 class StallMeter:
@@ -60,8 +61,8 @@ class StallMeter:
         self._wait_before_think_s[user] = at - self._waiting_since[user]
 
     def mark_idle(self, user: int, would_use: Callable[[str], bool]) -> None:
-        """Note that an open-loop user has failed and may not send again for long. Its wait ends when a retry would have
-        succeeded: when any user succeeds on a node that it ``would_use``."""
+        """Note that an open-loop user has failed and may not send again for a long time. Its wait ends when a retry
+        would have succeeded, that is, when any user succeeds on a node for which ``would_use`` returns True."""
         self._idle[user] = would_use
 
     def end_wait(self, user: int, at: float) -> None:
@@ -78,7 +79,8 @@ class StallMeter:
             self._longest_s = waited_s
 
     def close_interval(self, at: float) -> Stalls:
-        """Return the interval's stalls. Ongoing waits count so far, and again in the next interval."""
+        """Return the stalls since the previous call. A wait that still goes on counts with its length so far, and
+        counts again in the next interval."""
         waits = {user: self._wait_before_think_s.get(user, at - since) for user, since in self._waiting_since.items()}
         ongoing = self._failing | {user for user, waited_s in waits.items() if waited_s >= STALL_THRESHOLD_S}
         stalls = Stalls(max([self._longest_s, *waits.values()]), sorted(self._stalled_users | ongoing), len(ongoing))

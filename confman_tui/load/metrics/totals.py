@@ -25,7 +25,8 @@ from confman_tui.settings.values import MAX_USERS
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 OPENING_S = 2.0
-"""Without a warm-up, a run's first seconds are reported separately."""
+"""The length of the opening: the first seconds of a run without a warm-up, whose metrics are also reported
+separately."""
 MAX_OPENING_SHARE = 0.4
 """The opening seconds are not reported separately if they exceed this share of the run."""
 _RECENT_SECONDS = 3
@@ -40,8 +41,10 @@ class _CountSums:
         self.latencies = defaultdict[tuple[str, OperationKind], LatencyCounts](LatencyCounts)
         self.failed = Counter[tuple[str, OperationKind]]()
         self.named = defaultdict[str, LatencyCounts](LatencyCounts)
+        """The latencies of a locustfile's successful requests, by request type and name."""
         self.named_failed = Counter[str]()
         self.uncorrected = LatencyCounts()
+        """Open loop: latencies from each request's actual start rather than from its due time."""
         self.redirects = LatencyCounts()
         self.redirected = 0
         self.failures: dict[FailureKey, int] = {}
@@ -114,7 +117,7 @@ class RunTotals:
         self._started = started
         self._warmup_s = warmup_s
         self._opening = _CountSums()
-        """The warm-up, or else the first seconds."""
+        """The counts of the warm-up or, without a warm-up, of the first `OPENING_S` seconds."""
         self._rest = _CountSums()
         self._opening_ends = started + (warmup_s or OPENING_S)
         self._opening_counted_until = started
@@ -203,7 +206,7 @@ class RunTotals:
             self._stalled.update(second.stalled)
 
     def outcome(self, ended: float, *, stopped_early: bool) -> RunOutcome:
-        """Return the totals so far; the caller adds the files."""
+        """Return the run's totals so far, with an empty list of result files for the caller to fill in."""
         left_out = self._warmup_s > 0
         sums = self._rest if left_out else self._opening.merged(self._rest)
         started = self._opening_counted_until if left_out else self._started
@@ -267,7 +270,8 @@ def _operation_outcome(counts: LatencyCounts, failed: int) -> OperationOutcome:
 
 
 def _operation_sample(counts: OperationCounts, known: tuple[int | None, int | None] | None) -> OperationSample:
-    """Return one operation's sample. Passing its ``known`` p50 and p99 saves sorting on the load's thread."""
+    """Return one operation's sample. ``known`` is its p50 and p99 if they are already computed, which saves sorting on
+    the load's thread."""
     latencies = counts.latencies
     p50, p99 = known or (nearest_ranks(latencies, (50, 99)) if latencies else (None, None))
     return OperationSample(sum(latencies.values()), counts.failed, p50, p99, latencies)

@@ -37,7 +37,7 @@ _StateCallback = Callable[[_CounterState | None], None]
 
 
 class CasRequests:
-    """Builds the compare-and-swap requests of one process. Counters start absent, which counts as 0."""
+    """Builds the compare-and-swap requests of one process. A counter whose key does not exist yet has the value 0."""
 
     def __init__(self, plan: RunPlan, keys: KeySpace, writes: WriteMaker) -> None:
         system = SYSTEMS[plan.access.system]
@@ -61,8 +61,8 @@ class CasRequests:
         return OperationKind.CAS, _Increment(namespace, key, request, seen.value, self._system, on_state)
 
     def _update_cache(self, number: int, assumed: _CounterState | None, found: _CounterState | None) -> None:
-        """Cache a counter's state. Responses can arrive out of order, so an older state replaces only the ``assumed``
-        state that it has refuted."""
+        """Cache the counter state that a response ``found``. Responses can arrive out of order, so an older state is
+        cached only if the cache still holds the state that the request ``assumed``, or none."""
         cached = self._cached_states.get(number, _ABSENT)
         if cached is None or cached == assumed or (found is not None and found.revision > cached.revision):
             self._cached_states[number] = found
@@ -82,6 +82,7 @@ class _Increment(Mutation):
         self._on_state = on_state
 
     def is_in(self, body: bytes | None) -> bool:
+        """Return whether the body is a valid swap result, and record the outcome that it shows."""
         try:
             swapped, current = self._system.swap_result(body or b"")
             if current is None:
@@ -94,6 +95,7 @@ class _Increment(Mutation):
         return True
 
     def expects(self, outcome: Outcome, body: bytes) -> bool:
+        """Return whether an error response is a conflict, which counts as a success."""
         if outcome.meaning is Meaning.CONFLICT:
             self._on_state(None)
             self.outcome = WriteOutcome.CONFLICT
@@ -108,6 +110,7 @@ class _CounterRead:
         self._on_state = on_state
 
     def is_in(self, body: bytes | None) -> bool:
+        """Return whether the body holds a valid counter, and pass on its state."""
         try:
             self._on_state(_CounterState.of(self._system.versioned(body or b"")))
         except MALFORMED:
@@ -115,6 +118,7 @@ class _CounterRead:
         return True
 
     def expects(self, outcome: Outcome, body: bytes) -> bool:
+        """Return whether an error response means that the key is missing, which is valid."""
         if missing := outcome.meaning is Meaning.MISSING:
             self._on_state(_ABSENT)
         return missing

@@ -1,4 +1,6 @@
-"""Builds the requests on a workload's own keys: get, overwrite, delete and list."""
+"""Builds the get, overwrite, delete and list requests on the keys that were seeded for a workload. On each request,
+``is_in`` checks that the body of a 200 response holds the expected result, and ``expects`` tells whether a response
+with another status still counts as a success."""
 
 from __future__ import annotations
 

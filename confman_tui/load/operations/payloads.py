@@ -13,7 +13,7 @@ _RANDOM = random.Random()
 """A generator of its own, so that seeding the global one can't make two workers write the same values."""
 _ZONES = "abc"
 _MIN_JSON_BYTES = 96
-"""Shorter values are random text: JSON of that length would have no room for anything that differs."""
+"""Shorter values are random text: JSON of that length would have no room for the part that makes each value unique."""
 _JSON_CHECKSUM_START = '],"checksum":"'
 _JSON_END = '"}'
 
@@ -22,8 +22,9 @@ PayloadFactory = Callable[[bytes], bytes]
 
 
 def payload_factory(kind: PayloadKind, size_bytes: int) -> PayloadFactory:
-    """Return a function that makes values of this kind and length. Each contains as many of the given digits as fit:
-    JSON at the start, others at the end. Where JSON would not fit, the value is random text."""
+    """Return a function that makes values of this kind and length. Each value contains as many of the write's unique
+    digits as fit: at the start of a JSON value, or at the end of random text. Where JSON would not fit, the value is
+    random text."""
     if kind is PayloadKind.SAME:
         value = _random_text(size_bytes)
         return lambda digits: value

@@ -17,7 +17,8 @@ from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.keyspace import weighted_chooser
 
 _MAX_TOTAL_COMPARED_BYTES = 32 * 1024 * 1024
-"""The memory for expected values. Beyond it, only the beginning and the length of each value are compared."""
+"""The memory limit for all expected values together. Beyond it, only the beginning and the length of each value are
+compared."""
 _MIN_COMPARED_BYTES = 64
 _TOKEN_DIGITS = 5
 
@@ -49,7 +50,7 @@ def new_key_token(keys: Iterable[tuple[str, str]]) -> str:
 
 
 class Mutation:
-    """A request that changes a key, with the fields of its `Operation` in the history."""
+    """A request that changes a key, together with the fields that the operation history records about it."""
 
     kind: Kind
     outcome = WriteOutcome.ACKNOWLEDGED
@@ -81,6 +82,7 @@ class Write(Mutation):
         super().__init__(namespace, f"key-{unique}", Request(writer.method, path, body, writer.headers), digest)
 
     def is_in(self, body: bytes | None) -> bool:
+        """Return whether the body of a 200 response confirms the write."""
         return self._writer.is_done(body, self._confirmation)
 
 
@@ -88,7 +90,7 @@ class WriteMaker:
     """Builds writes to keys that were never used before."""
 
     def __init__(self, plan: RunPlan, *, digests: bool) -> None:
-        """``digests``: whether the writes are recorded in a ledger, which needs their digests."""
+        """With ``digests``, each value's digest is computed, so that the write can be verified later."""
         system = SYSTEMS[plan.access.system]
         self._writers = tuple((name, system.writer(name, "key-")) for name in plan.namespaces)
         self._token = new_key_token(plan.keys)

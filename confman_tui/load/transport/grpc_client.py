@@ -25,7 +25,8 @@ class _GrpcConnection(NodeSocket):
         self._max_body_bytes = options.max_body_bytes
         self._channel = Channel(self._max_body_bytes)
         self._routes: dict[tuple[str, int, int], tuple[Route, object]] = {}
-        """Routes by path and header-mapping ids; the mappings are referenced so that their ids aren't reused."""
+        """Cached gRPC routes, keyed by the path and the ``id()`` of both header mappings. Each value also holds those
+        mappings, so that Python can't reuse their ids."""
 
     def send_request(self, request: Request, identity: Mapping[str, str], deadline: float) -> RawResponse:
         _, path, body, headers = request

@@ -20,7 +20,8 @@ from confman_tui.load.transport.node_socket import ClientOptions, NodeSocket
 from confman_tui.systems.interface import Request
 
 MAX_HEADER_BYTES = 32 * 1024
-"""Size limit of a response before its body, interim responses included; those of nodes have some 300 bytes."""
+"""The size limit of everything before a response's body, interim responses included. A node's headers normally take
+some 300 bytes."""
 _MAX_CACHED_HEADER_SETS = 64
 
 
@@ -29,14 +30,13 @@ class ResponseTooLarge(HTTPParseError):
 
 
 class RawResponse:
-    """A complete response."""
-
     __slots__ = ("content", "fields", "status_code")
 
     def __init__(self, status_code: int, content: bytes, fields: Mapping[bytes, bytes]) -> None:
         self.status_code = status_code
         self.content = content
         self.fields = fields
+        """The headers by lower-case name; the values of a repeated header are joined by newlines."""
 
     def header(self, name: bytes) -> str:
         """Return a header by its lower-case name; empty if it is missing or repeated."""
@@ -64,7 +64,7 @@ class _HttpConnection(NodeSocket):
         self._body: list[bytes] = []
         self.on_body = self._body.append
         self._status = 0
-        """0 until the headers are complete."""
+        """The response's status code; 0 until the headers are complete."""
         self._keep_alive = False
 
     def send_request(self, request: Request, lines: bytes, deadline: float) -> RawResponse:
@@ -140,7 +140,8 @@ class Http1Client:
         self._options = options
         self._connections: dict[str, _HttpConnection] = {}
         self._header_lines: dict[tuple[int, int], tuple[bytes, object]] = {}
-        """Encoded headers by the ids of their source mappings, which are referenced so that their ids aren't reused."""
+        """Cached encoded headers, keyed by the ``id()`` of both header mappings. Each value also holds those mappings,
+        so that Python can't reuse their ids."""
 
     def send_request(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> RawResponse:
         """Send a request once to a base URL and read the response by ``deadline`` (`time.perf_counter`). ``identity``

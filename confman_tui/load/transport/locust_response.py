@@ -1,4 +1,5 @@
-"""The ``response`` of Locust's request event. Only what a listener reads is computed."""
+"""The ``response`` object that is passed to Locust's request event. Its headers and request are built only when a
+listener reads them."""
 
 from __future__ import annotations
 

@@ -20,7 +20,8 @@ from geventhttpclient.connectionpool import ConnectionPool
 CONNECTION_TIMEOUT_S = 1.0
 _RECEIVE_BYTES = 64 * 1024
 _poll = get_original("select", "poll")
-"""The standard library's ``poll``, even under stock Locust, where gevent's would yield to other users."""
+"""The standard library's ``poll``, even when gevent has monkey-patched it: the patched one would yield to other
+users."""
 _getaddrinfo = get_original("socket", "getaddrinfo")
 _READABLE = select.POLLIN | select.POLLPRI | select.POLLHUP | select.POLLERR
 

@@ -60,8 +60,10 @@ class LocustWorker(WorkerRunner):
         self.options = options
         self.print_status = print_status
         self.offset = ClockOffset(options.anchor)
+        """The difference between this worker's clock and the master's."""
         self.run: WorkerRun | None = None
         self.refusal = ""
+        """The master's reason for refusing this worker; empty unless it did."""
         self.exit_reason = ""
         self.last_message_at = now()
         """When the master last responded to a heartbeat."""
@@ -70,7 +72,7 @@ class LocustWorker(WorkerRunner):
         self.handshake_failed = False
         """Whether a connection was dropped before the master had proved that it knows the token."""
         self.exit_error: ConfmanTuiError | None = None
-        """The error that ends the worker, if it does not end with its master."""
+        """The error that ends the worker; None if it ends normally."""
         self._make_socket = lambda host, port, identity: WorkerSocket(
             host, port, identity, options.token, self._on_handshake_failed
         )
@@ -253,5 +255,6 @@ class LocustWorker(WorkerRunner):
                 return
 
     def leave(self, reason: str) -> None:
+        """Ask the worker's main loop to exit for this reason."""
         self.exit_reason = self.exit_reason or reason
         self.exit_requested.set()

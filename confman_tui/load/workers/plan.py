@@ -56,7 +56,8 @@ class WorkerConfig:
     """How long the master may take to respond."""
     token: str = field(repr=False)
     anchor: float | None = None
-    """The master's `clock_anchor` for a local worker; None for a remote worker, which requests the master's time."""
+    """For a local worker, the seconds that the master's clock adds to the machine's monotonic clock. None for a remote
+    worker, which requests the master's time."""
     ticket: str = field(default="", repr=False)
     """Identifies a local worker to the master that started it."""
     nodes: tuple[str, ...] = ()
@@ -66,7 +67,8 @@ class WorkerConfig:
     account: Account | None = None
     tls: TlsOptions = MACHINE_CAS
     system: str = ""
-    """A remote worker's own ``--system``: it runs no file that the master names."""
+    """A remote worker's own ``--system`` option. For safety, it loads this plug-in file and never one that the master
+    names."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,6 +76,7 @@ class WaitProgress:
     """The progress of the wait for workers."""
 
     present: int
+    """How many of the wanted workers have joined."""
     wanted: int
     address: str
     left_s: float
@@ -85,6 +88,7 @@ class WorkerShare:
 
     index: int
     count: int
+    """The number of workers in the run."""
     first_user: int
     token: str
     """Five hex digits that the keys of its writes begin with, different for each worker."""

@@ -37,7 +37,8 @@ from confman_tui.load.workers.protocol.messages import (
 FLUSH_EVERY_S = 0.02
 """Writes are reported to the master at most this often."""
 MIN_FLUSH_DELAY_S = 0.003
-"""A lone write is reported this soon, so that the probe does not see a gap and write too early."""
+"""A single write is reported this soon, so that the probe, which writes whenever the load does not, sees no gap and
+sends no needless write."""
 PULSE_EVERY_S = 0.25
 _WARMUP_TOLERANCE_S = 0.0005
 
@@ -47,6 +48,7 @@ class RunHost(Protocol):
 
     environment: Any
     offset: ClockOffset
+    """The difference between the worker's clock and the master's."""
     run: WorkerRun | None
 
     @property
@@ -80,7 +82,7 @@ class WorkerRun(Run):
         self._requests = 0
         self.warmup_over = plan.warmup_s <= 0
         self.reported = 0
-        """Requests in Locust's own reports, the warm-up left out."""
+        """The number of requests in the Locust statistics sent to the master, without the warm-up."""
         environment: Any = worker.environment
         chosen = user_class(plan.write_share)
         environment.user_classes = [chosen]
@@ -103,6 +105,7 @@ class WorkerRun(Run):
         self._write_activity.set()
 
     def trouble(self, what: str) -> None:
+        """Tell the master of a failed or stalled request."""
         self._worker.send(TroubleSeen(self.number, sanitize_text(what)))
 
     # -- the run

@@ -25,7 +25,7 @@ SIDE_SEPARATOR = ".."
 _USAGE = f"{PROGRAM} {COMPARE} takes two runs, or two labels, as A B or A{SIDE_SEPARATOR}B"
 
 _Key = tuple[str, str, int | None, int]
-"""Runs with the same (kind, scenario, payload, step number) are compared."""
+"""Runs are compared if they have the same kind, scenario, payload size and step number in their series."""
 
 
 def run_compare(settings: Settings) -> tuple[str, int]:

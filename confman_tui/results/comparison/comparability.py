@@ -28,9 +28,9 @@ class DifferenceKind(Enum):
     LOAD = auto()
     """The load or the measurement differs, so the runs are compared only with ``--anyway``."""
     CLUSTER = auto()
-    """The cluster under test differs. That is the experiment: it is named, and the runs are compared."""
+    """The cluster under test differs. The difference is reported, and the runs are still compared."""
     BUILD = auto()
-    """Like `CLUSTER`, but expected between two runs with the same settings."""
+    """The server version or commit differs. It is treated like `CLUSTER`, but does not count as a changed setting."""
     MINOR = auto()
     """It may affect the results a little, and gets a note."""
 
@@ -99,8 +99,8 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _Property]] = {
 
 
 def differences(old: Sequence[Manifest], new: Sequence[Manifest], old_side: Side, new_side: Side) -> tuple[str, ...]:
-    """Return what makes the runs not comparable, such as ``users: 10 against 50``. Properties unknown on one side
-    (Confman's version) count as equal. A side's runs are pooled, so they must also agree on the cluster."""
+    """Return the differences that make the runs not comparable, such as ``users: 10 against 50``. A property that is
+    unknown on one side counts as equal. The runs within one side must also have the same cluster settings."""
     reasons = _load_differences(old, new)
     for name, describe in _PROPERTIES[DifferenceKind.CLUSTER].items():
         if any(len(_values(describe, side)) > 1 for side in (old, new)):
@@ -143,7 +143,7 @@ def differing_properties(
 
 
 def same_settings(old: Manifest, new: Manifest) -> bool:
-    """Return whether only the build and the number of keys differ, so that a change needs no explanation."""
+    """Return whether two runs differ in nothing but their server version, commit and initial number of keys."""
     sides = [old], [new]
     return not (
         _load_differences(*sides)

@@ -37,13 +37,14 @@ from confman_tui.results.verdict import State, label_of
 
 @dataclass(slots=True)
 class _Pooled:
-    """The samples of all runs on one side of a comparison."""
+    """The samples collected from all old runs, or from all new runs, of a comparison."""
 
     manifests: list[Manifest] = field(default_factory=list)
     samples: list[Sample] = field(default_factory=list)
     faults: set[str] = field(default_factory=set)
     """The fault kinds that caused the elections; an empty string means no injected fault."""
     histograms: list[str] = field(default_factory=list)
+    """The encoded latency histogram of each scenario run."""
     lost: int = 0
     """Number of acknowledged writes that were lost or diverged."""
     notes: list[str] = field(default_factory=list)
@@ -210,7 +211,7 @@ def _name(before: _Pooled, after: _Pooled) -> str:
 
 
 def _metrics(before: _Pooled, after: _Pooled) -> list[ComparedMetric]:
-    """Return the metrics to compare; reads and writes separately if all runs have both, as their mix skews totals."""
+    """Return the metrics to compare. If all runs have reads and writes, their latencies are compared separately."""
     samples = (*before.samples, *after.samples)
     there = {name for sample in samples for name, value in sample.values.items() if value is not None}
     apart = all(sample.values.get("reads_p50_us") and sample.values.get("writes_p50_us") for sample in samples)

@@ -48,8 +48,9 @@ def _side_json(side: Side) -> dict[str, Any]:
 
 
 def _metric(compared: MetricComparison) -> dict[str, Any]:
-    """Serialize a metric. ``change`` is relative (0.03 is 3 % more) or, for shares, the difference; values and
-    ``shift`` are in the metric's unit; ``p_together`` is ``p`` corrected for all metrics."""
+    """Serialize a metric's comparison. ``change`` is relative (0.03 is 3 % more) or, for a failure rate, the
+    difference. ``shift`` is the absolute change in the metric's unit, and ``p_together`` is ``p`` corrected for
+    multiple tests."""
     return {
         "metric": compared.metric.name,
         "unit": str(compared.metric.unit),

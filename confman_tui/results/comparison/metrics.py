@@ -18,12 +18,12 @@ from confman_tui.results.tables.election_text import STEP_NAMES
 MIN_CHANGE = 0.01
 """The smallest relative change of throughput or median that counts, however significant."""
 MIN_TAIL_CHANGE = 0.05
-"""The smallest relative change that counts for tail latencies and election steps."""
+"""The smallest relative change that counts for capacity, tail latencies and the durations of an election's phases."""
 MIN_FAILURE_CHANGE = 0.001
 """The smallest change of failures that counts, as a share of all requests."""
 
 SECONDARY_WEIGHT = 0.8
-"""The many secondary metrics weigh less in the joint test, so that they don't hide a change in the main ones."""
+"""The weight of secondary metrics in the significance test over all metrics; lower, so they don't mask main ones."""
 
 _PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p999": 99.9}
 _PERCENTILE_LABELS = {"p999": "p99.9"}
@@ -76,7 +76,7 @@ ELECTIONS = tuple(
 STALL = ComparedMetric(
     "client_stall_s", "client stall", ComparisonUnit.SECONDS, MIN_TAIL_CHANGE, weight=SECONDARY_WEIGHT, floor=0.3
 )
-"""A shorter stall is only the slowest request, which is compared as the maximum latency."""
+"""The longest time that a user went without a success. Below 0.3 s it is only the maximum latency, and is ignored."""
 METRICS = (CAPACITY, THROUGHPUT, *OVERALL_LATENCIES, *READ_LATENCIES, *WRITE_LATENCIES, FAILED, *ELECTIONS, STALL)
 
 MetricValues = Mapping[str, float | None]
@@ -91,7 +91,7 @@ class Sample:
     started: float
     """In seconds since the epoch."""
     entries_before: int | None
-    """Keys in the cluster at the start; None if unknown."""
+    """The number of keys in the cluster when the run started; None if unknown."""
     completed: bool = True
 
 
@@ -167,7 +167,7 @@ def _read_write_latencies(outcome: RunOutcome) -> dict[str, float | None]:
 
 
 def _election_medians(elections: list[Election]) -> dict[str, float | None]:
-    """Return the median of each step: a run is one sample, however many elections it had."""
+    """Return the median duration of each election phase, since a run is one sample however many elections it had."""
     rounds = [round_metrics(DrillRound(1, 1, one.fault, True, "", one)) for one in elections if not one.stalled]
     found: dict[str, float | None] = {}
     for name in _ELECTION_STEP_LABELS:

@@ -16,7 +16,7 @@ class ComparisonVerdict(StrEnum):
     NO_DIFFERENCE = "no difference shown"
     """The change is within the runs' own spread, or too small to matter. There may still be one."""
     TOO_FEW = "too few runs to say"
-    """No change, however great, could be distinguished from chance."""
+    """There are so few runs that no change, however large, could be distinguished from chance."""
 
 
 class ComparisonUnit(StrEnum):
@@ -29,9 +29,9 @@ class ComparisonUnit(StrEnum):
 
 class SignificanceTest(StrEnum):
     WELCH = "Welch"
-    """For values that are means themselves."""
+    """Welch's t-test, for metrics that are themselves means, such as throughput."""
     MANN_WHITNEY = "Mann-Whitney"
-    """For all other values, with the Hodges-Lehmann shift."""
+    """The Mann-Whitney U test, for all other metrics. The size of a change is the Hodges-Lehmann estimate."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,13 +42,13 @@ class ComparedMetric:
     label: str
     unit: ComparisonUnit
     min_change: float
-    """A share of the old value (0.05 is 5 %) or, for `ComparisonUnit.SHARE`, a difference."""
+    """The smallest change that counts: a fraction of the old value or, for `ComparisonUnit.SHARE`, a difference."""
     more_is_better: bool = False
     method: SignificanceTest = SignificanceTest.MANN_WHITNEY
     weight: float = 1.0
-    """The weight in the joint test of all metrics."""
+    """The metric's weight in the significance test that covers all metrics at once."""
     floor: float = 0.0
-    """While both sides are below this, no change counts."""
+    """No change counts while both the old and the new value are below this value."""
 
     @property
     def is_relative(self) -> bool:
@@ -72,7 +72,7 @@ class MetricComparison:
     p: float | None
     """The probability of such a change by chance, for this metric alone; None with too few values."""
     p_together: float | None
-    """`p` corrected for all compared metrics, which decides the verdict; None if it can't be computed."""
+    """The p-value corrected for testing many metrics, which decides the verdict; None if it can't be computed."""
     verdict: ComparisonVerdict
 
     @property
@@ -97,10 +97,10 @@ class MetricComparison:
 
 @dataclass(frozen=True, slots=True)
 class Side:
-    """The runs on one side of a comparison."""
+    """The old runs or the new runs of a comparison."""
 
     ids: tuple[str, ...]
-    """Oldest first."""
+    """The IDs of the saved runs, oldest first."""
     label: str
     """Their common label; empty if they differ or have none."""
     runs: int
@@ -113,6 +113,7 @@ class Side:
     """``run``, or ``round`` for a drill."""
     manifests: tuple[Manifest, ...] = ()
     histograms: tuple[str, ...] = ()
+    """The encoded latency histogram of each scenario run."""
 
     @property
     def title(self) -> str:
@@ -127,7 +128,7 @@ class RunComparison:
     """The comparison of two sets of runs, metric by metric."""
 
     name: str
-    """The scenario (``write-10u``), ``drill``, or ``write-10u against read-10u`` with ``--anyway``."""
+    """The title: the scenario (``write-10u``), ``drill``, or with ``--anyway`` ``write-10u against read-10u``."""
     old: Side
     new: Side
     metrics: tuple[MetricComparison, ...]
@@ -137,7 +138,7 @@ class RunComparison:
     experiment: tuple[str, ...] = ()
     """What differs in the cluster under test, such as ``fsync: off against on``."""
     failures: tuple[str, ...] = ()
-    """A sentence for each side with failed runs, which no gain in speed makes up for."""
+    """One sentence for the old and one for the new runs if any of them failed, with the count and the reasons."""
 
     def with_verdict(self, verdict: ComparisonVerdict) -> tuple[MetricComparison, ...]:
         return tuple(one for one in self.metrics if one.verdict is verdict)

@@ -89,7 +89,7 @@ def _compare_metric(
 
 
 def _including_zero(compared: MetricComparison) -> MetricComparison:
-    """Extend the interval to 0, so that it agrees with a verdict of no difference; it still covers the true change."""
+    """Extend the confidence interval to include 0, so that it agrees with a verdict of no difference."""
     low, high = compared.shift_low, compared.shift_high
     if low is None or high is None:
         return compared

@@ -26,8 +26,8 @@ Row = dict[str, str | None]
 
 
 def read_table(data: bytes, needed: Collection[str], others: Collection[str] = ()) -> Iterator[Row]:
-    """Yield the non-blank rows, with numbers in Python's notation; the columns ``others`` are optional. Raises
-    ValueError for a missing column or ambiguous number, with a text that is worded to follow the file's name."""
+    """Yield the non-blank rows, with numbers in Python's notation. ``needed`` columns are required and ``others`` are
+    optional. Raises ValueError for a missing column or ambiguous number; prefix its message with the file name."""
     text = _decode(data)
     separator, above, names = _heading(text, needed, others)
     rows = list(islice(_numbered_rows(text, separator), above + 1, None))
@@ -76,7 +76,7 @@ def _heading(text: str, needed: Collection[str], others: Collection[str]) -> tup
 
 
 class _NumberNormalizer:
-    """Writes the numbers of a table with a decimal point and without groups of digits."""
+    """Rewrites the numbers in a table to use a decimal point and no thousands separators."""
 
     def __init__(self, rows: Sequence[tuple[int, list[str]]], separator: str) -> None:
         """Find the decimal mark; raises ValueError if there are two, or if it is ambiguous."""

@@ -46,7 +46,7 @@ _COLUMNS = (
 
 
 def _round_document(round_: DrillRound) -> dict[str, Any]:
-    """Serialize a round: `round_metrics`, its recovery (``back``), and why the node did not recover (``no_return``)."""
+    """Serialize one round of a drill: its fault, election, metrics and the node's recovery."""
     fault, election = round_.fault, round_.election
     return {
         "round": round_.number,

@@ -25,7 +25,7 @@ _MISSING_IN_EARLY_VERSIONS = {"detected_s", "writes_from_poll", "stalled", *_COL
 
 
 def election_document(election: Election, first: float | None = None) -> dict[str, Any]:
-    """Serialize an election, with steps in seconds from ``origin`` (None if not seen). For ``first``, see `iso`."""
+    """Serialize an election; its phases are in seconds from its start. The time ``first`` sets the UTC offset."""
     document = to_json(election)
     fault = document["fault"] or {"kind": None, "node": None, "by": None}
     document["origin"] = iso(election.origin, "microseconds", first)
@@ -34,7 +34,7 @@ def election_document(election: Election, first: float | None = None) -> dict[st
 
 
 def election_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """Invert `election_document`, without checking types. Raises one of `formats.INVALID_DOCUMENT_ERRORS`."""
+    """Convert an election's JSON to `Election` fields, without checking types. Raises KeyError if one is missing."""
     if not set(_COLUMNS) - _MISSING_IN_EARLY_VERSIONS <= document.keys():
         raise KeyError("a step or figure")
     origin = from_iso(document["origin"])
@@ -53,8 +53,8 @@ def verification_document(verification: Verification | None) -> dict[str, Any] |
 
 
 def verification_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """Invert `verification_document`, unchecked. A missing count raises KeyError, so that it can't pass for zero lost
-    writes. Early versions stored only lost and phantom keys."""
+    """Convert a durability check's JSON to `Verification` fields, without checking types. A missing count raises
+    KeyError, so that it is not mistaken for zero lost writes. Early versions saved only the lost and phantom keys."""
     broken = document.get("broken")
     if broken is None:
         broken = [{"key": key, "breach": Breach.LOST} for key in document.get("lost_keys", ())]

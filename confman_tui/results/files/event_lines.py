@@ -13,7 +13,7 @@ import msgspec
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 
 FORMAT_VERSION = 1
-"""Raised only when older programs would misread the lines, not when events or fields are added."""
+"""Increased only when older programs would misread the lines, not when events or fields are added."""
 GZIP_WBITS = 31
 MAX_FILE_BYTES = 1 << 29
 MAX_UNPACKED_BYTES = 1 << 31
@@ -34,6 +34,7 @@ class EventLogHeader(msgspec.Struct):
     """The first line of the file."""
 
     confman_tui_events: int
+    """The version of the file format."""
     started: float = 0.0
     program: str = ""
 
@@ -87,7 +88,9 @@ class EventLines:
         self.path = path
         self.codec = codec
         self.damaged = 0
+        """The number of damaged lines or compressed blocks that were skipped."""
         self.unknown = 0
+        """The number of lines that were skipped because their event class is unknown."""
         self.over_read_limit = False
         self.truncated = False
         """Whether the file's end is missing; known only after reading."""
@@ -101,6 +104,7 @@ class EventLines:
         self.started = header.started
         """The run's start, in seconds since the epoch."""
         self.program = header.program
+        """The program version that wrote the file, from its header."""
         self.damaged = 0
 
     def _read_whole(self) -> bytes:

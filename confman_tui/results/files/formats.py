@@ -60,8 +60,8 @@ def write_rows(path: Path, columns: Sequence[str], rows: Iterable[Mapping[str, A
 
 
 def read_json(path: Path, what: str) -> Any:
-    """Parse a JSON file of the kind ``what``. Raises ResultsError if unreadable or too large, and ValueError or
-    RecursionError if it is not JSON."""
+    """Parse a JSON file; ``what`` names its kind in error messages. Raises ResultsError if it is unreadable or too
+    large, and ValueError or RecursionError if it is not JSON."""
     try:
         found = path.stat()
         if not stat.S_ISREG(found.st_mode):  # reading a pipe would block
@@ -101,7 +101,7 @@ def _check_numbers(value: Any) -> None:
 
 
 def is_other_document(error: BaseException) -> bool:
-    """Return whether the error is about missing or mistyped fields (another kind of file), not about wrong values."""
+    """Return whether a parsing error is about missing or mistyped fields, which suggests another kind of file."""
     if isinstance(error, msgspec.ValidationError):
         # msgspec distinguishes the two in its text only
         return ", got `" in str(error) or "missing required" in str(error)

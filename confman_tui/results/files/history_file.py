@@ -1,5 +1,5 @@
-"""Writes and reads ``history.bin.gz``, a run's operations and read-back results: a line of JSON (`_Header`), then each
-part's packed records (`confman_tui.history.log.RECORD`). The gzip checksum and length reveal damage."""
+"""Writes and reads ``history.bin.gz``, which has a run's operations and the reads that verified them afterwards. The
+file is one line of JSON (`_Header`) followed by packed binary records. The gzip checksum reveals damage."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from confman_tui.results.files.output_folder import ResultsError, replacing
 
 HISTORY = "history.bin.gz"
 CHECK = "history"
-"""The name of findings about the history itself."""
+"""The check name under which a missing, damaged or truncated history is reported."""
 _FORMAT = 1
 _MAX_HEADER_BYTES = 64 * 1024**2
 _LATEST_TIME = 1e11
@@ -32,6 +32,8 @@ class _Version(msgspec.Struct):
 
 
 class _Part(msgspec.Struct):
+    """One section of the file: a namespace's operations, from the run or from reading back."""
+
     read_back: bool
     namespace: str
     operations: int
@@ -45,6 +47,7 @@ class _Header(_Version):
     ended: float
     faults: list[tuple[FaultKind, str, float]]
     leaders_lost: list[tuple[float, str]]
+    """The time and the node for each loss of a leader."""
     nodes: list[str]
     prefixes: list[str]
     keys: list[str]
@@ -80,7 +83,7 @@ def save_history(folder: Path, history: RunHistory) -> bool:
 
 
 def _parts(log: OperationLog) -> Iterator[_Part]:
-    """Divide the operation limit: small parts, such as the registers, stay whole, and large ones share the rest."""
+    """Decide how many operations of each section to save: small ones stay whole, and large ones share the rest."""
     sizes = sorted((sum(map(len, chunks)) // RECORD.size, part) for part, chunks in log.parts.items())
     room = MAX_SAVED_OPERATIONS
     for place, (size, (read_back, namespace)) in enumerate(sizes):

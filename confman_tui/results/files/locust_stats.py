@@ -1,4 +1,4 @@
-"""Reads ``_stats.csv`` files of stock Locust, for results of the original suite."""
+"""Reads the ``_stats.csv`` files that stock Locust writes with ``--csv``."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ _MAX_NUMBER = 1e15
 
 
 def read_stats(path: Path, tier: str, scenario: str) -> ScenarioResult:
-    """Build a result from Locust's CSV, which rounds percentiles, includes failures in latencies, and has no failure
-    causes or key count (-1). Raises ResultsError if the file is unreadable or not Locust's."""
+    """Build a result from Locust's CSV. Its percentiles are rounded and include failed requests, and failure causes and
+    the key count are unknown. Raises ResultsError if the file is unreadable or not Locust's."""
     try:
         if path.stat().st_size > _MAX_FILE_BYTES:
             raise ResultsError(f"{path} is larger than any statistics of Locust")

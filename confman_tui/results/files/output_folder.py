@@ -50,8 +50,8 @@ def path_of(directory: Path, tier: str, scenario: str, kind: str) -> Path:
 
 
 def check_writable(directory: Path) -> None:
-    """Create the folder, remove leftovers of killed runs, and try a real write, since permissions don't show root's
-    rights, read-only mounts or quotas. Raises ResultsError."""
+    """Create the folder, remove leftovers of killed runs, and write a test file. Permission bits alone would not reveal
+    a read-only mount, a full quota or root's access. Raises ResultsError."""
     try:
         if directory.exists() and not directory.is_dir():
             raise ResultsError(f"--output-dir: {directory} is a file; it must be a folder")
@@ -91,7 +91,7 @@ def sync_file(path: Path) -> None:
 
 
 def _is_stream(path: Path) -> bool:
-    """Return whether the path is a pipe, a device or our own output, whose reader would miss a replacement."""
+    """Return whether the path is a pipe, a device, or our stdout or stderr, which must be written in place."""
     try:
         found = path.stat()
         return not stat.S_ISREG(found.st_mode) or any(os.path.samestat(found, os.fstat(number)) for number in (1, 2))
@@ -144,7 +144,8 @@ def replacing(path: Path) -> Iterator[TextIO]:
 
 
 def remove(path: Path) -> None:
-    """Remove an earlier run's file, if any, which would contradict this run. Raises ResultsError."""
+    """Remove a file left by an earlier run, if it exists, so that it is not taken for this run's. Raises
+    ResultsError."""
     try:
         path.unlink(missing_ok=True)
     except OSError as error:

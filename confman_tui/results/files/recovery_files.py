@@ -16,7 +16,7 @@ _COLUMNS = tuple(field.name for field in fields(NodeRecovery))
 
 
 def recovery_document(returned: NodeRecovery, first: float | None = None) -> dict[str, Any]:
-    """Serialize a recovery, with steps in seconds from ``at`` (None if not seen). For ``first``, see `iso`."""
+    """Serialize a recovery; its phases are in seconds from its start. The time ``first`` sets the UTC offset."""
     return {**to_json(returned), "at": iso(returned.at, "microseconds", first)}
 
 

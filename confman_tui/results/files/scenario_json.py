@@ -155,7 +155,7 @@ def _operations(result: ScenarioResult, parts: Iterable[tuple[str, OperationOutc
 
 
 def _by_node(result: ScenarioResult) -> list[dict[str, Any]]:
-    """Serialize each node's requests. A redirected request counts for its first node; ``rps`` is over the whole run."""
+    """Serialize each node's request metrics. A redirected request counts for the node that it was first sent to."""
     return [
         {
             "node": node.node,
@@ -199,7 +199,7 @@ def _open_loop(result: ScenarioResult) -> dict[str, Any]:
 
 
 def _first_seconds(result: ScenarioResult) -> dict[str, Any] | None:
-    """Serialize the run's first seconds; None if the run was too short. ``left_out`` marks a warm-up."""
+    """Serialize the metrics of the run's first seconds, and whether they differ from the rest; None for a short run."""
     first = result.outcome.opening
     if first is None:
         return None
@@ -214,7 +214,7 @@ def _first_seconds_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _repeats(result: ScenarioResult) -> dict[str, Any]:
-    """Serialize the repeats, their spread (without stopped runs) and the comparison with the previous run."""
+    """Serialize the repeats, statistics over the completed ones, and the comparison with the previous run."""
     comparison = None
     if result.comparison is not None:
         comparison = to_json(result.comparison)

@@ -36,7 +36,7 @@ _COLUMNS = (
 
 
 def series_document(series: RunSeries) -> dict[str, Any]:
-    """Serialize a series for ``--json`` and its file. Sweeps have ``slopes`` instead of a ``knee``."""
+    """Serialize a series, with its throughput knee or, for a sweep over key counts, its latency slopes."""
     return {
         "series": str(series.kind),
         "scenarios": list(series.scenarios),
@@ -127,7 +127,7 @@ def read_series(path: Path) -> RunSeries:
 
 
 def _csv_rows(series: RunSeries) -> list[dict[str, Any]]:
-    """Return a row per scenario and step. Repeats give medians, but sums of requests and failures."""
+    """Return one row per scenario and step. Over repeats, rates and latencies are medians, and counts are sums."""
     knee = knee_of(series)
     first = next((runs_of(result)[0].started for point in series.points for result in point.results), None)
     rows = []

@@ -27,12 +27,12 @@ _AFTER_CAUSES = (
 _OPEN_LOOP = (
     *("rate", "uncorrected_p50_us", "uncorrected_p99_us", "uncorrected_max_us", "not_started", "schedule_lag_ms"),
 )
-"""Empty in a closed loop."""
+"""These columns are empty in a closed-loop run."""
 _GENERATOR = (
     *("engine_wait", "machine_cpu", "program_cpu", "worker_cpu_max", "worker_wait_max"),
     *("conductor_lag_ms", "screen_lag_ms"),
 )
-"""Empty where unknown, such as the TUI's lag in a headless run."""
+"""The load generator's CPU use and lags. A cell is empty if its value is unknown."""
 
 
 _NODE_METRICS = (
@@ -40,8 +40,8 @@ _NODE_METRICS = (
     *("to_candidate", "to_leader", "to_follower", "pre_votes", "log_cut_bytes"),
     *("heartbeat_p99_ms", "flush_p99_ms"),
 )
-"""Per node, in the second after a scrape (normally every 5 s). ``…_ms`` is the mean since the previous scrape,
-``…_max_ms`` an upper bound of the maximum, ``…_p99_ms`` the node's own p99."""
+"""Each node's server metrics, filled in only in the second after a scrape (normally every 5 s). ``…_ms`` is the mean
+since the previous scrape, ``…_max_ms`` is an upper bound of the maximum, and ``…_p99_ms`` is the node's own p99."""
 
 
 def _columns(nodes: Sequence[str]) -> list[str]:
@@ -79,7 +79,8 @@ class TimelineWriter:
         generator: GeneratorSample | None = None,
         metrics: Mapping[str, NodeActivity] | None = None,
     ) -> None:
-        """Append one second. ``marks`` come from the ``…_mark`` functions; ``metrics`` are new scrapes by node."""
+        """Append one second. ``marks`` are short texts about its incidents; ``metrics`` are new server metrics by
+        node."""
         self._first_row_start = self._first_row_start or sample.start
         cells: dict[str, object] = {
             "time": iso(sample.start, first=self._first_row_start),

@@ -17,7 +17,7 @@ from confman_tui.results.formatting import from_iso, one_line
 from confman_tui.results.seconds_bucket import STALLED_SAMPLE_S, SecondsBucket
 
 MAX_ROWS = 200_000
-"""More than two days; later rows are left out."""
+"""The row limit, which covers more than two days. Later rows are not read."""
 _MAX_FILE_BYTES = 512 * 1024 * 1024
 _MAX_NUMBER = 10**15
 _REQUIRED_COLUMNS = ("time", "ok", "p99_us")
@@ -45,7 +45,7 @@ class TimelineRow(SecondsBucket):
     rate: float | None
     """The target rate in requests per second; None in a closed loop."""
     states: Mapping[str, NodeState]
-    """By the node's name (``127.0.0.1:6100``)."""
+    """Each node's state, by its address (``127.0.0.1:6100``)."""
 
     @property
     def at(self) -> float:
@@ -76,6 +76,7 @@ class Timeline:
 
     rows: tuple[TimelineRow, ...] = ()
     skipped: int = 0
+    """The number of rows that were invalid or out of order."""
 
     @property
     def nodes(self) -> tuple[str, ...]:

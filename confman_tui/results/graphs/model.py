@@ -26,8 +26,6 @@ class AxisUnit(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Axis:
-    """An axis from ``low`` to ``high``."""
-
     low: float
     high: float
     log: bool = False
@@ -74,25 +72,24 @@ class Axis:
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """The points of one series."""
-
     role: str
-    """The key of the line's colour, such as ``writes``, ``p99`` or ``run-1``."""
+    """The key that selects the line's colour, such as ``writes``, ``p99`` or ``run-1``."""
     name: str
     """The legend entry; empty for none."""
     points: Sequence[Point | None]
-    """In order of x; None: a gap."""
+    """The points in order of x. None interrupts the line."""
     kind: Literal["line", "area", "dots", "ranges", "bars"] = "line"
-    """``ranges`` use pairs of points with the same x, ``bars`` pairs of opposite corners."""
+    """How the points are drawn. ``ranges`` takes pairs of points with the same x, ``bars`` pairs of opposite
+    corners."""
     floor: Sequence[Point] = ()
-    """The lower edge of an area; empty: the axis."""
+    """The lower edge of an area. If it is empty, the area reaches down to the x axis."""
     tips: Sequence[str] = ()
     """A tooltip for each point or pair of points."""
 
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """A labelled vertical line or, with ``end``, a shaded range."""
+    """A labelled vertical line or, with ``end``, a shaded range. ``role`` is the key that selects its colour."""
 
     x: float
     text: str

@@ -12,7 +12,7 @@ from confman_tui.results.model import RunSeries, ScenarioResult
 
 
 def capacity_graphs(series: RunSeries, found: Capacity) -> list[Graph]:
-    """Return graphs with one point per rate, the median of its trials; none before the first trial."""
+    """Return graphs with one point per offered rate, the median of its trials. The list is empty without trials."""
     by_rate = defaultdict[int, list[ScenarioResult]](list)
     for point, trial in zip(series.points, found.trials, strict=False):
         if trial.outcome is not TrialOutcome.VOID:

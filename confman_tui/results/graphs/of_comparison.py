@@ -1,4 +1,4 @@
-"""The graphs of a comparison: both sides on common scales."""
+"""Builds the graphs of a comparison, with the old and the new runs on common scales."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _GRAPHED_IF_REPEATED = ("rps", "p99_us", "reads_p99_us", "writes_p99_us")
 
 
 def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
-    """Return graphs of the main metrics and, except for drills (where it would hide downtime), of latency."""
+    """Return bar graphs of the main metrics, followed by latency graphs unless the runs are drills."""
     sides = [("before", "old", comparison.old), ("after", "new", comparison.new)]
     sides = [(role, one_line(f"{word}: {side.label}" if side.label else word, 40), side) for role, word, side in sides]
     is_drill = comparison.old.sample_kind == "round"

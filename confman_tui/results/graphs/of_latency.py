@@ -13,7 +13,7 @@ from confman_tui.results.latencies import Latencies
 
 PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p99.9": 99.9, "p99.99": 99.99, "p99.999": 99.999}
 _MIN_POINT_DISTANCE = 1 / 500
-"""As a share of the graph's size; closer points of a curve are merged."""
+"""Points of a curve that are closer than this fraction of the graph's size are merged."""
 
 
 def percentile_graph(runs: Sequence[Latencies]) -> Graph | None:

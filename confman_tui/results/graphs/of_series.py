@@ -1,4 +1,4 @@
-"""The graphs of a series: throughput and latency against what changed between its steps."""
+"""Builds the graphs of a series of runs: throughput and latency against the parameter that was varied."""
 
 from __future__ import annotations
 

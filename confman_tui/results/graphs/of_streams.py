@@ -1,4 +1,4 @@
-"""The lines of watches and leases over time, for the dashboard and for reports."""
+"""Builds the latency lines of key watch events and lease renewals over time, for the dashboard and reports."""
 
 from __future__ import annotations
 
@@ -17,7 +17,9 @@ class StreamView:
 
     title: str
     about: str
+    """The caption of the graph."""
     latencies: Callable[[StreamSample], Mapping[str, float]]
+    """Returns a sample's maximum latency in ms for each node."""
     status: Callable[[StreamSample], str]
     """Returns a short status text; empty if the sample has nothing for this graph."""
 

@@ -25,7 +25,7 @@ class Seconds(Protocol):
 
     @property
     def covers_stall(self) -> bool:
-        """Whether the sample covers a generator stall, and is therefore longer than the others."""
+        """Whether the load generator was blocked during this sample, which is therefore longer than the others."""
 
 
 _S = TypeVar("_S", bound=Seconds)
@@ -34,12 +34,10 @@ _S = TypeVar("_S", bound=Seconds)
 def points_of(
     seconds: Sequence[_S], origin: float, value: Callable[[_S], float | None], *, edges: bool = False
 ) -> list[Point | None]:
-    """Return a point in the middle of each sample, in seconds from ``origin``, with gaps at missing values and between
-    scenarios.
-
-    With ``edges``, segments extend to their samples' edges, and reach or leave zero there. A stall is a separate level
-    segment, since a ramp would show values that nobody measured.
-    """
+    """Return a point in the middle of each sample, in seconds from ``origin``. None interrupts the line at missing
+    values and between scenarios. With ``edges``, the line extends to the start and end of the samples at each
+    interruption, and jumps to or from zero there. A sample during which the load generator was blocked becomes a
+    separate horizontal segment, since a slope would show values that were not measured."""
     points: list[Point | None] = []
     last: _S | None = None
     for one in seconds:

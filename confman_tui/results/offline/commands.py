@@ -34,7 +34,7 @@ from confman_tui.settings import Settings
 
 _STDIO = "-"
 _JSON_SAFE_MASK = (1 << 53) - 1
-"""Digests are cut to integers that every JSON parser reads exactly."""
+"""Hashes of written values are masked to 53 bits, so that every JSON parser reads them exactly."""
 
 
 def run_check(settings: Settings) -> tuple[str, int]:
@@ -104,7 +104,7 @@ def export_history(settings: Settings) -> tuple[str, int]:
 
 
 def _as_registers(log: OperationLog) -> Iterator[Operation]:
-    """Yield register operations, treating each counter and written key as a register whose final value is a read."""
+    """Yield the log as reads and writes of registers: one per key or counter, with its final value as a last read."""
     yield from log.of(Kind.REGISTER_READ, Kind.REGISTER_WRITE)
     yield from log.of(Kind.CAS)
     for listing in log.of(Kind.LIST):

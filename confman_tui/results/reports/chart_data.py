@@ -19,14 +19,14 @@ from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, RunTi
 from confman_tui.results.timeline.track import Track, V
 
 _BEFORE_S = 1.0
-"""Incidents this long before the first row are shown, since an outage may begin before the load."""
+"""Incidents up to this long before the first sample are shown, since an outage may begin before the load."""
 MAX_ROWS_DRAWN = 900
-"""About a chart's width in units; beyond it, several seconds are merged into a point."""
+"""The most samples drawn, about one per pixel. In longer runs, several seconds are merged into one point."""
 
 
 @dataclass(frozen=True, slots=True)
 class Span:
-    """A period in a lane."""
+    """A time interval drawn as a coloured bar in a swimlane."""
 
     start_s: float
     end_s: float
@@ -38,7 +38,7 @@ class Span:
 
 @dataclass(frozen=True, slots=True)
 class Lane:
-    """One row of periods."""
+    """One swimlane: a named row of time intervals, such as the states of one node."""
 
     name: str
     spans: tuple[Span, ...]
@@ -46,23 +46,24 @@ class Lane:
 
 @dataclass(frozen=True, slots=True)
 class TimeChartData:
-    """A run's seconds and events; times are in seconds from the first row."""
+    """The per-second samples and events of a run to chart. Times are in seconds from the first sample."""
 
     origin: float
     """The first row's time, in seconds since the epoch."""
     length_s: float
     rows: tuple[TimelineRow, ...]
-    """The rows to draw; for a long run, each covers several seconds."""
+    """The samples to draw; for a long run, each covers several seconds."""
     row_s: float
-    """Seconds covered by each row."""
     lanes: tuple[Lane, ...]
     gaps: tuple[Span, ...]
     """Periods of write downtime."""
     flags: tuple[Mark, ...]
-    """The incidents; each role is an `IncidentKind`."""
+    """The incidents, as labelled vertical lines whose `Mark.role` is an `IncidentKind`."""
     warmup_s: float
     streams: tuple[StreamSample, ...] = ()
+    """The per-second samples of watch events and lease renewals."""
     name: NodeNamer = short_node
+    """Returns the display name for a node's endpoint."""
 
 
 def time_chart_data(

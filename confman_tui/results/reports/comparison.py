@@ -32,7 +32,8 @@ class ComparisonReport:
     summaries: tuple[str, ...]
     warnings: tuple[str, ...]
     parts: tuple[tuple[Table, Table, RunComparison], ...]
-    """What differed (empty if it is the same as in the previous part), the metrics, and the data for graphs."""
+    """For each comparison: the table of differing settings (empty if it repeats the previous one), the table of
+    metrics, and the data for its graphs."""
     runs: Table
 
 

@@ -19,7 +19,7 @@ from confman_tui.results.reports.chart_data import Lane, Span
 from confman_tui.results.reports.svg import GRID_COLOUR, RED, clock, colour, number, path, tag
 
 WIDTH = 1000
-"""Units of the x axis."""
+"""The width of the plot area in SVG user units."""
 LEFT, RIGHT, TOP, BOTTOM = 112, 36, 8, 24
 _LANE_HEIGHT, _LANE_GAP = 22, 5
 _FLAG_ROW, _FLAG_ROWS = 15, 6
@@ -29,7 +29,7 @@ _MARK_LABELS = {"fault": "┆ fault", "election": "┆ election", "gap": "write 
 
 @dataclass(frozen=True, slots=True)
 class SvgChart:
-    """A rendered chart with its title, caption and legend."""
+    """A rendered chart with its title, its caption (``about``) and its legend."""
 
     title: str
     about: str
@@ -39,7 +39,7 @@ class SvgChart:
 
 
 def draw_graph(graph: Graph, height: float = 180, flags: Sequence[tuple[float, str, str]] = ()) -> SvgChart:
-    """Draw a graph below its ``flags``, which are (time, text, role)."""
+    """Draw a graph. ``flags`` are event labels shown above it, each given as (time, text, colour key)."""
     texts, above = _flags(flags, graph.x, LEFT)
     lines = [part for line in graph.lines for part in _draw_line(line, graph, height)]
     inside = [_mark(mark, graph.x, above + height) for mark in graph.marks]
@@ -68,7 +68,7 @@ def _frame(
     left: float = LEFT,
     texts: Sequence[Markup] = (),
 ) -> Markup:
-    """Assemble the SVG: ``inside`` zooms, ``around`` does not, and ``texts`` are drawn over both."""
+    """Assemble the SVG. The ``inside`` elements are zoomed, those ``around`` are not, and ``texts`` cover both."""
     over_time = x.unit is AxisUnit.SECONDS
     plot = tag(
         "svg",
@@ -159,7 +159,7 @@ def draw_lanes(
     marks: Sequence[Mark] = (),
     left: float = LEFT,
 ) -> SvgChart:
-    """Draw swimlanes below their ``flags``, which are (time, text, role). ``legend`` labels the span kinds."""
+    """Draw swimlanes below the event labels in ``flags`` (time, text, colour key). ``legend`` names each span kind."""
     texts, above = _flags(flags, x, left)
     height = above + len(rows) * (_LANE_HEIGHT + _LANE_GAP)
     inside = [_mark(mark, x, height) for mark in marks]
@@ -198,7 +198,7 @@ def _label(span: Span, next_s: float, x: Axis, left: float, y: float) -> Markup:
 
 
 def _flags(flags: Sequence[tuple[float, str, str]], x: Axis, left: float) -> tuple[list[Markup], int]:
-    """Return the fault labels, each in the first free row or else hidden until zoomed, and the rows' height."""
+    """Return the event labels and their total height. A label that fits in no row is hidden until the user zooms in."""
     ends = [-inf] * _FLAG_ROWS
     texts = []
     for at_s, label, role in sorted(flags):

@@ -1,4 +1,4 @@
-"""The evidence of a finding on a time axis, as SVG."""
+"""Draws the events that support a check's result as SVG bars on a time axis."""
 
 from __future__ import annotations
 

@@ -35,19 +35,21 @@ _FOLDER = "page"
 
 @dataclass(frozen=True, slots=True)
 class Page:
-    """The charts and data of one run's section in the HTML page."""
-
     anchor: str
     report: RunReport
     time: tuple[SvgChart, ...]
-    """The charts that zoom together."""
+    """The charts with a time axis, which zoom together."""
     data: Markup
     """The data that the script shows under the pointer, as JSON."""
     evidence: tuple[SvgChart, ...]
+    """For each check, a chart of the events that support its result."""
     waterfall: SvgChart | None
+    """The chart of each election's phases; None without elections."""
     latency: tuple[SvgChart, ...]
     series: tuple[SvgChart, ...]
+    """The charts of throughput and latency across the steps of a series of runs."""
     left: int = LEFT
+    """The left margin of the charts in SVG user units."""
     width: int = WIDTH
 
 

@@ -30,13 +30,15 @@ class RunData:
     drill: DrillEnded | None = None
     series: RunSeries | None = None
     timeline: Timeline = field(default_factory=Timeline)
+    """The per-second samples of throughput, latency and failures."""
     run_timeline: RunTimeline = field(default_factory=RunTimeline)
-    """Built from the recorded events; empty if they can't be read."""
+    """The run's elections, faults and node states, built from its recorded events; empty if they can't be read."""
     document: Mapping[str, Any] = field(default_factory=dict)
     """How the run was measured: ``settings``, ``machine``, ``versions``, ``cluster``."""
     started: float | None = None
     """In seconds since the epoch, for runs without a result."""
     problems: tuple[str, ...] = ()
+    """Warnings about the saved data, such as files that could not be read."""
     monitoring_headline: str = ""
     """The summary line of a ``confman-tui watch`` run; empty for other runs."""
     saved_verdict: Verdict = ABORTED
@@ -60,7 +62,7 @@ class RunData:
 
 @dataclass(frozen=True, slots=True)
 class SummaryTile:
-    """A key metric at the top of a report."""
+    """A key metric at the top of a report, with a short explanation (``about``) and a colour (``tone``)."""
 
     name: str
     value: str
@@ -79,20 +81,23 @@ class RunReport:
     about: tuple[str, ...]
     """Time and cluster, as short phrases for the line below the title."""
     verdict: str
-    """The state with the first reason."""
+    """The run's overall result, such as passed or failed, with the first reason for it."""
     tone: Tone
     headline: str
     facts: tuple[SummaryTile, ...]
+    """The key metrics shown at the top of the report."""
     warnings: tuple[str, ...]
     findings: tuple[Finding, ...]
+    """The results of the correctness checks, such as durability."""
     thresholds: Table
     series: RunSeries | None
     story: TimeChartData | None
+    """The data for the charts over time; None if the run recorded no times."""
     result: ScenarioResult | None
     measured: tuple[Election, ...]
     """All elections, of all repeats and rounds."""
     wide_tables: Sequence[Table]
-    """Steps, rounds and elections."""
+    """The tables that need the full page width: series steps, drill rounds, elections and cluster health."""
     tables: Sequence[Table]
     small_tables: Sequence[Table]
     """Tables that describe how the run was measured."""

@@ -37,11 +37,11 @@ _NUMBERED_PALETTE = (
     *("#d2463c", "#6f7b2c", "#5b6675", "#b0447c"),
 )
 _LEADER_PALETTE = ("#00795c", "#0e7490", "#3b7d23", "#14532d", "#155e63")
-"""Only greens and teals, since warm colours and violets mean trouble."""
+"""The colours of leaders. They are all green or teal, because warm colours and violet indicate problems."""
 
 
 def colour(role: str) -> str:
-    """Return the colour for a role, readable on light and dark backgrounds."""
+    """Return the colour for a key such as ``writes`` or ``node-1``, readable on light and dark backgrounds."""
     kind, _, number = role.rpartition("-")
     palette = _LEADER_PALETTE if kind == "node" else _NUMBERED_PALETTE
     return _COLOURS.get(role) or (palette[int(number) % len(palette)] if number.isdecimal() else GREY)

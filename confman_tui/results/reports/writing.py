@@ -51,8 +51,8 @@ def _rendered(reports: Sequence[RunReport], compared: ComparisonReport | None, f
 
 
 def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = False) -> ComparisonReport | None:
-    """Compare the first side with each other side; None if there is only one. Runs with the same label (if labels
-    differ) or from the same ``--repeat`` form a side."""
+    """Group the runs by label (if labels differ) or else by ``--repeat`` invocation, and compare the first group with
+    each other group. Return None if there is only one group."""
     by_label = len({run.manifest.label for run in runs}) > 1
     sides: dict[str, list[StoredRun]] = {}
     for run in runs:

@@ -43,7 +43,7 @@ def knee_of_decline(sizes: Sequence[float], rates: Sequence[float]) -> int | Non
 
 
 def _knee_index(above: Sequence[float]) -> int | None:
-    """Return the index of the first highest point above the line; None if it is not high enough."""
+    """Return the index of the largest distance above the diagonal; None if it is too small to be a knee."""
     best = max(range(len(above)), key=lambda index: (above[index], -index))
     enough = max(1 / len(above), MIN_BEND)
     return best if above[best] >= enough * (1 - 1e-9) else None

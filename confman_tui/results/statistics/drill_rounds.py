@@ -23,20 +23,17 @@ _ELECTION_FIELDS = {
 }
 P95 = 95.0
 SINCE_FAULT = ("detect_s", "elect_s", "agree_s", "first_write_s", "recover90_s")
-"""The metrics that are points in time, in seconds from the fault."""
 DURATIONS = ("without_writes_s", "client_stall_s", "return_s")
 ROUND_MEASURES = (*SINCE_FAULT, *DURATIONS)
 RECOVERY_STEPS = ("answers_s", "follows_s", "caught_up_s")
-"""In seconds from the end of the fault; `round_metrics` prefixes them with ``back_``."""
+"""The times until a restored node responds, follows the leader and has caught up, in seconds from the fault's end."""
 
 
 def round_metrics(round_: DrillRound) -> dict[str, float | None]:
-    """Return a round's metrics in seconds; None for what was not seen.
-
-    `SINCE_FAULT` are the times until the leader's loss was detectable, a node led, all nodes agreed, a write succeeded,
-    and throughput was back at 90 %. Write downtime (``without_writes_s``) may begin just before or after the fault, so
-    it can differ from ``first_write_s``. ``return_s`` is the recovery time after the fault's end.
-    """
+    """Return a round's metrics in seconds; None for what was not seen. ``detect_s``, ``elect_s``, ``agree_s``,
+    ``first_write_s`` and ``recover90_s`` run from the fault until the leader's loss was detectable, a node led, all
+    nodes agreed, a write succeeded, and throughput was back at 90 %. Write downtime (``without_writes_s``) may begin
+    just before or after the fault. ``return_s`` is the node's recovery time after the fault's end."""
     metrics = {name: getattr(round_.election, field, None) for name, field in _ELECTION_FIELDS.items()}
     if round_.downtime is not None:
         metrics["without_writes_s"], metrics["uncertainty_s"] = round_.downtime
@@ -48,12 +45,12 @@ def round_metrics(round_: DrillRound) -> dict[str, float | None]:
 
 
 def downtimes(rounds: Sequence[DrillRound]) -> list[float]:
-    """Return each checked round's write downtime in seconds: the one source for headline, verdict, tables and JSON."""
+    """Return the write downtime of each conclusive round, in seconds."""
     return [round_metrics(round_)["without_writes_s"] or 0.0 for round_ in rounds if round_.judged]
 
 
 def restart_progress(rounds: Sequence[DrillRound]) -> tuple[int, float]:
-    """Return the members that a rolling restart brought back, and the seconds from first stop to last recovery."""
+    """Return how many members a rolling restart has restarted, and the seconds from first stop to last recovery."""
     done = [round_ for round_ in rounds if round_.return_s is not None]
     return len(done), (done[-1].ended or 0.0) - (done[0].began or 0.0) if done else 0.0
 

@@ -6,7 +6,7 @@ from confman_tui.results.model import ScenarioResult
 
 
 def first_seconds_differ(result: ScenarioResult) -> bool:
-    """Return whether throughput differs from the rest by 10 %, or the median is 20 % higher, or p99 is double."""
+    """Return whether the first seconds differ from the rest: throughput by 10 %, p50 by +20 %, or p99 by +100 %."""
     first = result.outcome.opening
     if first is None:
         return False

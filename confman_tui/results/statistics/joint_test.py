@@ -26,7 +26,7 @@ from typing import Any
 
 ERROR_RATE = 0.05
 _MAX_EXHAUSTIVE_SPLITS = 6_500
-"""Enough for eight runs a side; beyond that, a fixed random sample of splits is used."""
+"""The most ways to split the runs into two sets that are all tried (eight runs a side); more are sampled."""
 _RANDOM_SPLITS = 4_999
 _TARGET_GROUPS_PER_SIDE = 100
 _MIN_METRICS_TO_POOL = 3
@@ -67,7 +67,7 @@ class _Scaled:
 
 
 def has_enough_runs(old: int, new: int) -> bool:
-    """Return whether the actual split and its mirror are at most 5 % of all: true from 4 against 4, or 3 against 5."""
+    """Return whether these run counts can give a p-value of 5 % or less: at least 4 against 4, or 3 against 5."""
     return old > 0 and new > 0 and 2 / math.comb(old + new, old) <= ERROR_RATE
 
 
@@ -99,8 +99,9 @@ def adjusted_p_values(metrics: Sequence[MetricSamples], old: int) -> list[float]
 
 
 def _grouped(runs: int, old: int) -> tuple[list[tuple[int, ...]], ...]:
-    """Return each side's run indexes in groups that are permuted together, the smaller side first. From about 200 runs
-    a side, equal random groups replace single runs to keep the test exact and fast; under 1 % are dropped."""
+    """Group each side's run indexes, the smaller side first; the runs of a group are permuted together. A group is one
+    run, except from 200 runs a side, where larger random groups keep the test fast and under 1 % of runs are
+    dropped."""
     sides = sorted((range(old), range(old, runs)), key=len)
     size = max(1, len(sides[0]) // _TARGET_GROUPS_PER_SIDE)
     draw = Random(f"{runs} {old}")
@@ -110,7 +111,8 @@ def _grouped(runs: int, old: int) -> tuple[list[tuple[int, ...]], ...]:
 
 @lru_cache(maxsize=32)
 def _splits(runs: int, old: int) -> tuple[_Selector, ...]:
-    """Return a selector of the old side for each split, the actual split first. Mirror images are skipped."""
+    """Return a function per split of the runs that picks one side's values. The observed split comes first, and splits
+    that only swap the two sides are skipped."""
     mirrored = 2 * old == runs
     if math.comb(runs, old) <= _MAX_EXHAUSTIVE_SPLITS * (2 if mirrored else 1):
         return tuple(_selector(places) for places in combinations(range(runs), old) if not mirrored or places[0] == 0)

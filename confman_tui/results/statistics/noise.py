@@ -37,12 +37,12 @@ def spread(values: Sequence[float]) -> Spread:
 
 @dataclass(frozen=True, slots=True)
 class Difference:
-    """The change of some runs' mean since earlier ones."""
+    """The difference between the mean of new runs and the mean of earlier runs."""
 
     change: float
     """As a share of the earlier mean: 0.03 is 3 % more."""
     noise: float | None
-    """The largest change within the runs' own spread, as such a share; None with one run on each side."""
+    """The largest ``change`` that run-to-run variation explains; None with one run on each side."""
 
     @property
     def within_noise(self) -> bool:

@@ -72,7 +72,7 @@ def merge_repeats(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioRe
 
 
 def merge_verifications(verdicts: Iterable[Verification | None]) -> Verification | None:
-    """Sum the counts, with the node count of the run that read the fewest nodes; None if nothing was verified."""
+    """Sum several runs' durability checks; the node counts are those of the least complete one. None without checks."""
     given = [verdict for verdict in verdicts if verdict is not None]
     if not given:
         return None
@@ -113,7 +113,7 @@ def merge_reads_verdicts(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdic
 
 
 def values_of(result: ScenarioResult, measure: str) -> list[float]:
-    """Return the metric of each run that has it, skipping stopped runs unless all were stopped."""
+    """Return the metric's value in each repeat. Repeats that were stopped early are skipped, unless all were."""
     runs = [run for run in runs_of(result) if not run.stopped_early] or list(runs_of(result))
     return [value for run in runs if (value := getattr(run, measure)) is not None]
 

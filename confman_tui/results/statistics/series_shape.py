@@ -8,7 +8,7 @@ from confman_tui.results.statistics.repeats import median_of
 
 
 def usable_points(series: RunSeries) -> tuple[SeriesPoint, ...]:
-    """Return the steps that were completed, had successful requests, and were not generator-bound."""
+    """Return the steps that were completed, had successful requests, and were not limited by the load generator."""
     return tuple(
         point
         for point in series.points
@@ -21,7 +21,7 @@ def _is_usable(result: ScenarioResult) -> bool:
 
 
 def knee_of(series: RunSeries) -> SeriesPoint | None:
-    """Return the step at the knee of throughput; None without a knee, or unless users or payloads vary."""
+    """Return the step at the throughput curve's knee; None if it has none. Only user and payload series have one."""
     points = usable_points(series)
     if series.kind not in (SeriesKind.USERS, SeriesKind.PAYLOAD) or not points:
         return None
@@ -37,7 +37,7 @@ def median_rps(point: SeriesPoint) -> float:
 
 
 def slope_of(series: RunSeries, scenario: str, measure: str = "p50_us") -> LinearFit | None:
-    """Fit latency in ms against thousands of keys; None with fewer than two sizes."""
+    """Fit a line to the latency in ms over the key count in thousands; None with fewer than two key counts."""
     pairs = [
         (result.entries_before / 1000, value / 1000)
         for point in usable_points(series)

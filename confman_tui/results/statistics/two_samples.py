@@ -17,18 +17,18 @@ from statistics import NormalDist, fmean, variance
 
 CONFIDENCE = 0.95
 _MAX_EXACT_VALUES = 50
-"""For both sides together; beyond that, Mann-Whitney's normal approximation is accurate enough."""
+"""The largest total sample size with an exact Mann-Whitney p-value; above it, the normal approximation is used."""
 _MAX_DIFFERENCES_TO_SORT = 10_000
 
 
 @dataclass(frozen=True, slots=True)
 class Shift:
-    """How far the second sample lies above the first, in their unit."""
+    """The estimated difference between two samples (second minus first), in the unit of their values."""
 
     size: float
     low: float | None
     high: float | None
-    """The confidence interval of ``size``; None with too few values."""
+    """The upper end of the confidence interval of ``size`` (``low`` is the lower end); None with too few values."""
     p: float | None
     """The two-sided p-value; None with too few values."""
 
@@ -57,7 +57,8 @@ def t_probability(t: float, freedom: float) -> float:
 
 
 def _incomplete_beta(a: float, b: float, rest: float) -> float:
-    """Return I_x(a, b) for x = 1 - ``rest``, which is more precise near x = 1 (DLMF 8.17.22 and 8.17.4, by Lentz)."""
+    """Return the regularized incomplete beta function I_x(a, b) for x = 1 - ``rest`` (DLMF 8.17.22 and 8.17.4). Passing
+    ``rest`` instead of x keeps precision near x = 1."""
     x = 1 - rest
     if rest >= 1:
         return 0.0
@@ -157,6 +158,7 @@ class _Differences:
         self._old, self._new = ([above * (self._unit // below) for above, below in side] for side in ratios)
 
     def at(self, place: int) -> float:
+        """Return the difference at this index in ascending order, counted from 0."""
         old, new = self._old, self._new
         # for each old value, the part of the new ones with which it may form the difference
         first, end = [0] * len(old), [len(new)] * len(old)

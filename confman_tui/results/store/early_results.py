@@ -27,7 +27,7 @@ from confman_tui.settings.scenarios import DRILL_NAME
 
 _SERIES = ("_users.json", "_payload.json", "-sweep.json")
 _RUN_ID = "run_id"
-"""The field of a document that names its run's folder; those of early versions have none."""
+"""The JSON field that names a result's run folder. Results without it have not been migrated yet."""
 
 
 def migrate_early_results(output_dir: Path) -> Iterator[str]:

@@ -15,8 +15,8 @@ SERIES_KINDS = ("series", "sweep")
 
 
 def folded_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
-    """Return, by series ID, the steps that a list hides until the series is opened. A failed step keeps its own row
-    unless the series is failed too, which an aborted series is not."""
+    """Return, by series ID, the steps that the run list collapses into their series' row. A failed step keeps its own
+    row unless the series has failed too; an aborted series does not count as failed."""
     by_id = {run.id: run for run in runs}
     folded: dict[str, list[Manifest]] = {}
     for run in sorted(by_id.values(), key=lambda one: (one.started, one.id)):
@@ -33,7 +33,7 @@ def steps_text(series: Manifest, count: int) -> str:
 
 
 def step_value(step: Manifest, series: Manifest) -> str:
-    """Return the value that distinguishes a step in its series; empty if its name shows it, as with users."""
+    """Return the key count, payload size or rate of a step as text; empty if only the number of users varies."""
     if series.kind == "sweep":
         return f"{step.entries_before or 0:,} keys"
     if series.scenario == f"{series.of_scenario}-{SeriesKind.PAYLOAD}":

@@ -65,7 +65,7 @@ def _list_lines(runs: Sequence[Manifest]) -> list[str]:
 def _table_lines(
     runs: Sequence[Manifest], texts: tuple[str, ...], rows: Iterable[tuple[str, ...]], notes: Mapping[str, str]
 ) -> list[str]:
-    """Format the rows without cutting IDs, which users copy. ``notes`` follow the verdict, by run ID."""
+    """Format a table of runs without shortening their IDs. ``notes`` maps a run ID to text added after its verdict."""
     lines = Table("", (*texts, *METRIC_COLUMNS), list(rows), texts=len(texts)).lines(sys.maxsize)
     verdicts = ("verdict", *(one_line(state_of(run), 60) + notes.get(run.id, "") for run in runs))
     return [f"{line}  {verdict}" for line, verdict in zip(lines, verdicts, strict=True)]

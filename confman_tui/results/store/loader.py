@@ -29,7 +29,7 @@ class OpenedRun:
     problems: tuple[str, ...] = ()
 
     def read(self, part: Callable[[], _T], default: _T) -> _T:
-        """Return what ``part`` reads; if that fails, add the error to `problems` and return ``default``."""
+        """Call the reader ``part``; on a ResultsError, add its message to `problems` and return ``default``."""
         try:
             return part()
         except ResultsError as error:
@@ -37,7 +37,7 @@ class OpenedRun:
             return default
 
     def timeline(self) -> Timeline:
-        """Read the run's seconds; empty if it has no such file (in a series, each step has its own)."""
+        """Read the per-second metrics; empty if the run has none, as for a series, whose steps each have their own."""
         path, outcome = self.stored.path_or_none("timeline.csv"), self.result.outcome if self.result else None
         end = outcome.ended if outcome else None
         timeline = self.read(lambda: read_timeline(path, end), Timeline()) if path else Timeline()

@@ -27,7 +27,7 @@ class MonitoringInfo(msgspec.Struct, frozen=True, kw_only=True):
     alert_s: float
     """Seconds between health polls during an incident."""
     probe_s: float | None
-    """Longest time without a write before a probe write, in seconds; 0: no probe; None: as needed."""
+    """Seconds without a write after which monitoring sends a probe write; 0 for never, None for as needed."""
     polls: int | None = None
     """Health polls that the run added; None before its end."""
     probe_writes: int | None = None
@@ -40,6 +40,7 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
     cores: int | None = None
     """The cores that this program may use."""
     model: str = ""
+    """The CPU model."""
     memory_bytes: int | None = None
     kernel: str = ""
     """The operating system and its release."""
@@ -47,11 +48,9 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
-    """The measured cluster."""
-
     nodes: tuple[str, ...] = ()
-    """Base URLs."""
     entry: str = ""
+    """The endpoint that the user gave, from which the other nodes were discovered."""
     demo: bool = False
     fsync: bool | None = None
     """Whether the demo cluster waited for its disks; None on any other."""
@@ -61,13 +60,13 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
     """The demo cluster's heartbeat interval; None on any other."""
     rtt_ms: int = 0
     relay: bool = False
-    """Whether the Raft traffic of the demo's etcd went through the relay."""
+    """Whether the demo etcd cluster's Raft traffic went through the proxy that injects network faults."""
     server_version: str = ""
     """Version of the server; empty if it does not report one."""
     system: str = "Confman"
     """The system under test; Confman for runs that don't name one."""
     consistency: str = ""
-    """The requested read consistency; empty where the nodes decide."""
+    """The requested read consistency; empty if the servers' own setting applies."""
     context: str = ""
     """The cluster's name in the settings file (``--context``)."""
 
@@ -95,7 +94,8 @@ class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
     verdict: str = ""
     """The short form of the most important reason; ``ok`` if the run passed."""
     state: str = ""
-    """``passed``, ``failed``, ``marked`` or ``not judged`` (`confman_tui.results.verdict`); empty until the end."""
+    """``passed``, ``failed``, ``marked`` (passed with warnings) or ``not judged`` (inconclusive); empty until the
+    end."""
     exit_code: int | None = None
     reasons: tuple[str, ...] = ()
     """The short forms of all reasons, most severe first."""
@@ -109,10 +109,11 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     started: float
     schema_version: int = SCHEMA_VERSION
     scenario: str = ""
-    """The scenario with its users (``write-10u``); for a series or sweep, the stem of its files."""
+    """The scenario's name with its user count (``write-10u``); for a series or sweep, the base name of its files."""
     of_scenario: str = ""
-    """The scenario's name in the catalogue."""
+    """The name under which the scenario is listed and selected, whatever user count it ran with."""
     tier: str = ""
+    """The name of the size preset (``--tier``), such as ``small``."""
     label: str = ""
     complete: bool = False
     """False while the run is in progress, or if the program was killed."""
@@ -122,10 +123,10 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     rate: float | None = None
     """Requests per second that an open loop was started with; None: closed loop."""
     duration_s: float | None = None
-    """Measured length in seconds; until the end the planned one, None if there is none."""
+    """The measured duration in seconds. While the run is in progress, the planned one, or None if it has no limit."""
     payload_bytes: int | None = None
     workload: str = ""
-    """`Workload.description` of a workload file or preset."""
+    """A description of the workload file or preset that the run used; empty if it used none."""
     protocol: str = "http"
     payload_kind: str | None = None
     reads: str | None = None
@@ -137,7 +138,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """``--keepalive`` in seconds; None with the default routing, which has no keepalive."""
     warmup_s: float = 0.0
     workers: int = 0
-    """Number of worker processes; 0: the program itself made the load."""
+    """The number of worker processes; 0 if the main process generated the load."""
     entries_before: int | None = None
     """Keys in the cluster before the run."""
     request_timeout_s: float | None = None
@@ -147,6 +148,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     objective: str = ""
     """The requirement of a capacity search, as text; empty for any other run."""
     watch: MonitoringInfo | None = None
+    """How the cluster was monitored during the run; None if it was not."""
     versions: dict[str, str] = {}
     machine: Machine = Machine()
     cluster: ClusterInfo = ClusterInfo()
@@ -164,6 +166,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     writer_started: float | None = None
     """The start time of the writing process, to detect a reused PID."""
     figures: ManifestMetrics = ManifestMetrics()
+    """The run's main metrics and its verdict."""
 
     @property
     def origin(self) -> tuple[str, str, float, int | None]:
@@ -205,7 +208,7 @@ def manifest_from(document: dict[str, Any]) -> Manifest:
 
 
 def fix_legacy_drill_reason(manifest: Manifest) -> Manifest:
-    """Correct 0.2.0's reason for a drill without a checked round, which it saved as "no request succeeded"."""
+    """Correct the failure reason of a drill in which no round was checked; 0.2.0 saved "no request succeeded"."""
     metrics = manifest.figures
     if manifest.kind != "drill" or NO_SUCCESS not in metrics.reasons:
         return manifest

@@ -40,7 +40,6 @@ def collect_environment() -> RunEnvironment:
 
 
 def packages_of(versions: Mapping[str, str]) -> dict[str, str]:
-    """Return the versions without those of Python and the platform."""
     return {name: version for name, version in versions.items() if name not in ("python", "platform")}
 
 

@@ -45,6 +45,7 @@ class StoredRun:
         return self.manifest.id
 
     def siblings(self, manifests: Iterable[Manifest]) -> tuple[StoredRun, ...]:
+        """Return the saved runs of these manifests, which are in the same parent folder."""
         return tuple(StoredRun(one, self.folder.parent / one.id) for one in manifests)
 
     def path(self, kind: str) -> Path:
@@ -129,7 +130,7 @@ class RunStore:
     problems: tuple[str, ...] = ()
     """Damage found by the last reading, one sentence each; other runs are not affected."""
     damaged: dict[str, str] = field(default_factory=dict)
-    """The sentences of ``problems`` that say why a manifest can't be read, by the run's id."""
+    """For each run whose manifest can't be read, the error message by run ID. These are also in ``problems``."""
 
     @property
     def folder(self) -> Path:
@@ -163,7 +164,8 @@ class RunStore:
         return manifests
 
     def find(self, text: str) -> StoredRun:
-        """Find a run by directory, unique part of its ID, or ``latest`` (for a step: its series). Raises UsageError."""
+        """Find a run by directory, unique part of its ID, or ``latest`` (the newest run or series). Raises
+        UsageError."""
         return _in_directory(text) or self._find_among(self.runs(), text)
 
     def _find_among(self, runs: Sequence[Manifest], text: str) -> StoredRun:
@@ -228,7 +230,8 @@ class RunStore:
         return tuple(found.values())
 
     def prunable(self, keep: int) -> tuple[Manifest, ...]:
-        """Return all but the ``keep`` newest runs and those in progress. Steps go with their series and don't count."""
+        """Return the runs that pruning removes: all except the ``keep`` newest and those in progress. The steps of a
+        series are kept or removed with it, and don't count towards ``keep``."""
         runs = self.runs()
         known = {one.id for one in runs}
         alone = [one for one in runs if one.parent not in known]
@@ -260,7 +263,7 @@ def families_in(folder: Path) -> Families:
 
 
 def _manifests_in(parent: Path, problems: list[str]) -> tuple[list[Manifest], dict[str, str]]:
-    """Return the readable manifests, and the errors of the others by id. Adds to ``problems`` for missing ones."""
+    """Return the readable manifests, and errors by run ID. A folder without a manifest is reported in ``problems``."""
     manifests, damaged = list[Manifest](), dict[str, str]()
     for folder in _subfolders(parent):
         names = _file_names(folder)  # none in a folder that another program is just creating or removing

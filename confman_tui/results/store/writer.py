@@ -1,4 +1,4 @@
-"""Saves results to a run's folder, and then publishes them in the output folder as the latest of their kind."""
+"""Saves results in the run's own folder, then publishes them: writes them to the top of the output folder too."""
 
 from __future__ import annotations
 
@@ -33,7 +33,8 @@ class ResultWriter:
     """None if the folder could not be created: results are then only published."""
 
     def save_scenario(self, result: ScenarioResult) -> None:
-        """Save the result of one run, without its repeats. A drill is only complete with its rounds."""
+        """Save one repeat's result in its folder and mark the run complete, unless it is a drill that awaits its
+        rounds."""
         if folder := self._present_folder():
             with self._reporting_errors():
                 files = tuple(map(str, sorted(folder.path.glob("[!.]*"))))
@@ -43,8 +44,9 @@ class ResultWriter:
                 )
 
     def publish_scenario(self, result: ScenarioResult, step: str = "") -> ScenarioResult:
-        """Publish a result with its repeats, and return it with the file names. For a series ``step`` (a file stem),
-        only lost writes are published, so that an ordinary run's files stay."""
+        """Write the result to the output folder and return it with the file names. For a step of a series, ``step`` is
+        the base name of its files, and only lost writes are written, so that an ordinary run's files are not
+        replaced."""
         with self._reporting_errors():
             if not step:
                 return save_result(result, self.settings, self.cluster())
@@ -53,6 +55,7 @@ class ResultWriter:
         return result
 
     def drill(self, ended: DrillEnded) -> None:
+        """Save a drill's result in the run's folder and in the output folder."""
         if folder := self._present_folder():
             with self._reporting_errors():
                 save_drill(ended, folder.path, self.settings.tier, self.cluster())
@@ -63,7 +66,7 @@ class ResultWriter:
             save_drill(ended, self.settings.output_dir, self.settings.tier, self.cluster())
 
     def series(self, series: RunSeries, **manifest: Any) -> RunSeries:
-        """Save and publish a series, and return it with the files' names. ``manifest``: further fields to change."""
+        """Save and publish a series, and return it with the file names. Keyword arguments update its manifest."""
         if folder := self._present_folder():
             with self._reporting_errors():
                 save_series(replace(series, files=()), self.settings, self.cluster(), folder.path)
@@ -74,7 +77,6 @@ class ResultWriter:
         return series
 
     def _present_folder(self) -> RunFolder | None:
-        """Return the folder, unless the user has removed the finished run."""
         folder = self.folder
         return None if folder is None or (folder.manifest.complete and folder.removed) else folder
 

@@ -65,7 +65,8 @@ def drill_table(ended: DrillEnded) -> str:
 
 
 def rounds_table(rounds: Sequence[DrillRound], name: NodeNamer = short_node) -> Table:
-    """Tabulate the rounds in seconds, with their spread or, for a rolling restart, their total."""
+    """Tabulate the timings of a drill's rounds, with summary statistics or, for a rolling restart, the total
+    downtime."""
     table = (_rolling_table if any(one.rolling for one in rounds) else _election_table)(rounds, name)
     notes = [*(note for one in rounds for note in _notes(one, name)), *table.notes]
     if errors := [round_metrics(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:

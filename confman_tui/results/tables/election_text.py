@@ -26,13 +26,13 @@ STEP_NAMES = {
     "first_write_s": "write ok",
     "recover90_s": "90 % rate",
 }
-"""The one name of each election step, by its field of `Election`."""
+"""The display name of each election phase, keyed by the `Election` field that has its time."""
 STEPS = tuple((field, name) for field, name in STEP_NAMES.items() if field not in ("detected_s", "agree_s"))
-"""(field, name) of the steps that an election's bar shows."""
+"""The (`Election` field, display name) of each election phase that is drawn in an election's bar chart."""
 
 
 def term_text(election: Election, to: str = " to ") -> str:
-    """Return ``6 to 7``, or only ``7`` if the leader stayed."""
+    """Return the term change, such as ``6 to 7``, or only the term if the leader did not change."""
     if election.term_after is None:
         return NOTHING
     if election.stalled:
@@ -41,8 +41,8 @@ def term_text(election: Election, to: str = " to ") -> str:
 
 
 def step_ends(election: Election) -> dict[int, float]:
-    """Return each observed step's end by its index in `STEPS`, in seconds from the election's origin. Earlier steps are
-    capped at the first write, which can be acknowledged before a poll shows the new leader."""
+    """Return when each observed phase ended, in seconds from the election's start, keyed by its index in `STEPS`.
+    Earlier phases are capped at the first write, which can be acknowledged before a poll shows the new leader."""
     first = inf if election.first_write_s is None else election.first_write_s
     seen = [(place, end) for place, step in enumerate(STEPS) if (end := getattr(election, step[0])) is not None]
     return {place: end if STEPS[place] is STEPS[-1] else min(end, first) for place, end in seen}

@@ -1,4 +1,4 @@
-"""The evidence of a finding: as a time axis in text, and as a table."""
+"""Formats the events that support a check's result, as a text chart with a time axis or as a table."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def lane_name(bar: Bar, name: NodeNamer = short_node) -> str:
 
 
 def axis_lines(evidence: Evidence, width: int, name: NodeNamer = short_node) -> list[tuple[str, bool]]:
-    """Return (line, is violation) for each bar, followed by the time axis."""
+    """Return one text line per event with whether that event is a violation, followed by the line of the time axis."""
     bars = evidence.bars
     if not bars:
         return []

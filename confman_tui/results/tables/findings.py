@@ -1,4 +1,4 @@
-"""Findings as lines and tables, whatever their check."""
+"""Formats the results of correctness checks (findings) as lines and tables."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def finding_line(finding: Finding, scenario: str = "") -> str:
 
 
 def finding_lines(results: Sequence[AnyResult]) -> list[str]:
-    """Return a line per check, with evidence for violations. Of several scenarios, each that did not pass is named."""
+    """Return a line per check, with evidence for violations. With several scenarios, failing ones are named."""
     named = [one for one in results if isinstance(one, ScenarioResult) and len(results) > 1]
     bad = [(finding, one.name) for one in named for finding in findings_of(one) if finding.exit_code]
     lines = []

@@ -28,7 +28,7 @@ class Table:
     texts: int = 1
     """The number of left-aligned text columns; the remaining columns are numbers."""
     tones: Sequence[Tone] = ()
-    """One colour tone per row, if they differ; a word or glyph in the row must convey the same."""
+    """The colour of each row, or empty for no colours. A word or symbol in the row must convey the same meaning."""
     optional_columns: Sequence[str] = ()
     """Titles of the columns that are dropped, in this order, if the table is too wide."""
 
@@ -42,7 +42,7 @@ class Table:
 
     @classmethod
     def of_pairs(cls, title: str, *pairs: Pair, notes: Sequence[str] = ()) -> Table:
-        """Build a table of names and values, omitting falsy values."""
+        """Build a table from (name, value) or (name, value, colour tone) tuples, omitting those with a falsy value."""
         known = [pair for pair in pairs if pair[1]]
         tones: list[Tone] = [pair[2] if len(pair) == 3 else "plain" for pair in known]
         return cls(title, (), [(pair[0], str(pair[1])) for pair in known], notes, 2, tones)

@@ -107,7 +107,7 @@ def _warnings(results: Sequence[ScenarioResult]) -> list[str]:
 
 
 def _generator_bound_lines(results: Sequence[ScenarioResult], *, each: bool) -> list[str]:
-    """List the generator-bound scenarios, ``each`` with its reason or all in one line."""
+    """List the scenarios limited by the load generator: one line per scenario if ``each`` is set, else one for all."""
     bound = [(result.name, result.generator_bound) for result in results if result.generator_bound]
     if each or not bound:
         return [f"▲ {generator_bound_line(name, limit)}" for name, limit in bound]

@@ -36,7 +36,7 @@ def read_routing_text(reads: Reads | None) -> str:
 
 
 def nodes_notes(result: ScenarioResult) -> list[str]:
-    """Name the nodes that were read from, unless several users read from all nodes."""
+    """Return a note on which nodes served the reads; none if several users were set to read from all nodes."""
     if result.reads is None or (result.reads is Reads.ALL and result.users != 1):
         return []
     read = [node for node in result.outcome.by_node if node.reads]
@@ -75,7 +75,7 @@ def unsent_note(result: ScenarioResult) -> str:
 
 
 def users_note(result: ScenarioResult) -> str:
-    """Name the scenario and user count if that count is not the scenario's own."""
+    """Name the scenario and its user count if the count was overridden."""
     return f"{result.scenario} with {result.users:,} user{'s' * (result.users != 1)}" if result.scenario else ""
 
 
@@ -199,7 +199,7 @@ def unverified_note(result: ScenarioResult) -> str:
 
 
 def read_back_note(result: ScenarioResult) -> str:
-    """Explain why the durability check counts more writes than the table."""
+    """Explain why the durability check counts more writes than the results table: probe and warm-up writes."""
     v, counted = result.verification, result.outcome.writes_ok
     if v is None:
         return ""

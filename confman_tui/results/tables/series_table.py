@@ -1,4 +1,5 @@
-"""Formats a series as a table with bars, and describes its knee or slopes."""
+"""Formats a series of runs as a table with bars, and describes where throughput levels off (the knee) or how latency
+grows with the number of keys (the slope)."""
 
 from __future__ import annotations
 
@@ -103,7 +104,7 @@ def slope_text(line: LinearFit) -> str:
 
 
 def noise_lines(series: RunSeries) -> list[str]:
-    """Name consecutive repeated steps whose throughput (in a sweep, median latency) differs only by noise."""
+    """Name consecutive steps whose throughput (in a key-count sweep, median latency) differs only by noise."""
     lines = []
     measure, name = ("p50_us", "p50") if series.kind is SeriesKind.ENTRIES else ("rps", "req/s")
     for before, after in pairwise(usable_points(series)):

@@ -1,4 +1,4 @@
-"""Computes threshold values and checks them against a run's result. Windows are checked in `live`."""
+"""Computes threshold values and checks them against a run's result. Sliding windows are checked in `live`."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def check_value(threshold: Threshold, value: float | None, why: str = "") -> Thr
 
 
 class Requests(Protocol):
-    """The requests that a threshold is about."""
+    """Statistics of the requests that a threshold applies to: the successes and failures within ``seconds``."""
 
     ok: int
     failed: int
@@ -97,7 +97,8 @@ class _ResultRequests:
 
 @lru_cache(maxsize=8)
 def _merged_buckets(histograms: tuple[str, ...]) -> Mapping[int, int]:
-    """Decode once for all thresholds. A bucket counts with its upper bound, at most 0.1 % above the exact value."""
+    """Decode and merge histograms into counts by latency. Each latency is a bucket's upper bound, at most 0.1 %
+    high."""
     return merged_latencies(decode_buckets(histogram) for histogram in histograms if histogram)
 
 
@@ -188,7 +189,8 @@ def aggregated(values: Sequence[float], aggregation: str, percent: float | None)
 
 
 def election_value(threshold: Threshold, elections: Sequence[Election]) -> float | None:
-    """Return an election metric, ignoring leader stalls; None without data or if a needed cause is unknown."""
+    """Return an election metric, not counting pauses of a leader that stayed in office. Return None without data, or if
+    the threshold counts a cause and the causes are unknown."""
     known = [one for one in elections if not one.stalled]
     if threshold.aggregation in CAUSES:
         counts = cause_counts(known)
@@ -200,7 +202,7 @@ def election_value(threshold: Threshold, elections: Sequence[Election]) -> float
 
 
 def _verification_value(threshold: Threshold, verified: Verification | None) -> tuple[float | None, str]:
-    """Return (count, why unknown). A count of zero lost writes needs a conclusive verification."""
+    """Return a count from the write verification, or None and the reason. Zero counts only if it was conclusive."""
     if verified is None:
         return None, "no writes were verified"
     count: int = getattr(verified, threshold.definition.field)
@@ -212,7 +214,7 @@ def _verification_value(threshold: Threshold, verified: Verification | None) -> 
 
 
 def _stale_reads_value(threshold: Threshold, verdict: ReadsVerdict | None) -> tuple[float | None, str]:
-    """Return (value, why unknown). A count of zero stale reads needs enough reads."""
+    """Return the count or age of stale reads, or None and the reason. Zero counts only if enough reads were checked."""
     if verdict is None:
         return None, "the reads were not checked (--check-reads)"
     if not verdict.stale and not verdict.enough:

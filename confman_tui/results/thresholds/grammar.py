@@ -38,7 +38,7 @@ OPERATORS: dict[str, Callable[[float, float], bool]] = {
     "!=": operator.ne,
 }
 FOR_ALL = "all"
-"""May replace the scenario's name; means the same as no name."""
+"""The scenario name that applies a threshold to all scenarios, which is the same as naming none."""
 MAX_WINDOW_S = 600
 _MICROSECONDS_PER_UNIT = {"us": Decimal(1), "ms": Decimal(1000), "s": Decimal(1_000_000)}
 _NUMBER = re.compile(r"[0-9]+(?:[.,_][0-9]+| [0-9]{3}(?![0-9]))*")
@@ -78,10 +78,11 @@ class Threshold:
     percent: float | None = None
     """The N of ``p(N)``."""
     window_s: int | None = None
-    """None: over the whole run."""
+    """The length of the sliding window; None if the threshold covers the whole run."""
     scenario: str | None = None
     """None if the threshold applies to all scenarios."""
     abort: bool = False
+    """Whether the run ends as soon as the threshold fails."""
     request: str = ""
     """The locustfile request name to select; empty for all requests."""
 
@@ -128,7 +129,7 @@ class Threshold:
 
 
 def parse(text: str, workload: str = "", *more: str) -> Threshold:
-    """Parse a threshold, which may name the given workload files or locustfiles. Raises ThresholdError."""
+    """Parse a threshold. Its scenario may also be ``workload`` or one of ``more``. Raises ThresholdError."""
     return _Parser(text, (workload, *more)).threshold()
 
 

@@ -15,14 +15,14 @@ from confman_tui.results.thresholds.request_window import RequestWindow
 from confman_tui.results.thresholds.text import format_threshold_value
 
 SETTLES_S = 2.0
-"""Whole-run averages, percentiles and rates are not checked earlier, while connections open and users start."""
+"""Whole-run averages, percentiles and rates are only checked after this time, once all users have connected."""
 _GROWING = frozenset({"count", "total", "max", *CAUSES})
-"""Aggregations that only grow during a run, so they may still reach a lower bound."""
+"""Aggregations that only grow during a run, so a required minimum may still be reached later."""
 
 
 @dataclass(slots=True)
 class _Windows:
-    """The results of one threshold's full windows."""
+    """Counts how many complete sliding windows of one threshold were checked (``full``) and how many failed."""
 
     full: int = 0
     empty: int = 0
@@ -31,6 +31,7 @@ class _Windows:
     first_failure_s: float = 0.0
     """The end of the first failed window, in seconds from the run's start."""
     worst: float | None = None
+    """The value of the window that was furthest in the failing direction."""
 
     def add(self, threshold: Threshold, value: float | None, at_s: float) -> None:
         self.full += 1
@@ -60,7 +61,7 @@ class _Windows:
 class _ThresholdTracker:
     threshold: Threshold
     requests: RequestWindow | None
-    """None if the threshold is not about requests."""
+    """The statistics of the selected requests; None if the threshold is not about requests."""
     windows: _Windows = field(default_factory=_Windows)
     current: ThresholdResult | None = None
     aborted: ThresholdResult | None = None
@@ -92,8 +93,8 @@ class LiveThresholds:
     def add_sample(
         self, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
     ) -> tuple[ThresholdResult, ...]:
-        """Return the thresholds that first fail with this sample; warm-up is ignored. ``outages`` are the write
-        downtimes so far in seconds, including an open one."""
+        """Add a sample and return the thresholds that newly fail; warm-up samples are ignored. ``outages`` are the
+        durations of write downtime so far in seconds, including an ongoing one."""
         if sample.warmup:
             return ()
         self._seconds += sample.end - sample.start
@@ -124,6 +125,7 @@ class LiveThresholds:
         return None
 
     def final(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
+        """Return each threshold's result for the finished run."""
         ended = []
         for one in self._trackers:
             last = check_final(one.threshold, result) if one.threshold.window_s is None else self._final_windows(one)
@@ -196,7 +198,7 @@ class LiveThresholds:
 def downtime_durations(
     closed: Sequence[WriteWindow], open_window: WriteWindow | None, began: float, ended: float, now: float
 ) -> list[float]:
-    """Return the seconds of each write downtime that overlaps [began, ended]; an open one counts until ``now``."""
+    """Return the seconds of each write downtime that overlaps [began, ended]; an ongoing one counts until ``now``."""
     lengths = [
         one.seconds
         for one in closed

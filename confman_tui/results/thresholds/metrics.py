@@ -20,7 +20,7 @@ _TREND_AGGREGATIONS = ("avg", "min", "med", "max", PERCENTILE)
 
 
 class RequestGroup(StrEnum):
-    """The requests that a metric is about; without any, it has no value."""
+    """The requests that a metric covers. If a run sends none of them, the metric has no value."""
 
     READS = "reads"
     WRITES = "writes"
@@ -63,12 +63,14 @@ class Family(Enum):
     FAILURES = "failures"
     OUTAGES = "outages"
     STALL = "stall"
+    """The longest time that one user went without a successful request."""
     ELECTIONS = "elections"
     VERDICT = "verdict"
     """The verification of writes; known after the run."""
     STALE_READS = "stale reads"
     """The check of reads (``--check-reads``); known after the run."""
     SCHEDULE = "schedule"
+    """How well the load generator kept to a fixed request rate."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,7 +81,9 @@ class Metric:
     description: str
     family: Family
     selection: Selection
+    """The requests that the metric covers."""
     units: Mapping[str, Unit]
+    """The unit of each aggregation that the metric supports."""
     field: str = ""
     """The field of `Election` or `Verification` with its values."""
 

@@ -21,7 +21,7 @@ _NO_ELECTION = "elections.count==0 abort"
 MAX_BACKLOG_SHARE = 0.03
 """A trial that ends with more than this share of its requests still queued did not keep up."""
 _MAX_BUSY_CONNECTIONS_SHARE = 0.8
-"""If this share of the connections would be busy even on an idle cluster, they are too few."""
+"""There are too few connections if the rate would keep more than this fraction busy even without queueing."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,6 +33,7 @@ class Objective:
     required: tuple[Threshold, ...]
     """Throughput thresholds, such as ``write.rps>1000``: checked once, at the rate that was found."""
     text: str
+    """The requirements as shown to the user, such as ``p99 < 50 ms``."""
 
     @classmethod
     def of(cls, wanted: Iterable[Threshold], scenario: Scenario, step_s: float) -> Objective:
@@ -52,7 +53,7 @@ class Objective:
 
     @property
     def latency_s(self) -> float:
-        """The first limit on latency."""
+        """The limit of the first latency threshold, in seconds."""
         return self.thresholds[0].limit / 1e6
 
     def unmet(self, best: ScenarioResult) -> tuple[str, ...]:
@@ -97,7 +98,7 @@ class Objective:
 
 
 def applies(threshold: Threshold, scenario: Scenario) -> bool:
-    """Return whether the scenario's trials have the threshold's metric; valid trials have no election."""
+    """Return whether a threshold can be checked in the scenario's trials. Election timings can't: trials have none."""
     metric = threshold.definition
     has_requests = not kinds_of(metric.selection).isdisjoint(scenario.workload.mix)
     of_election = metric.family is Family.ELECTIONS and bool(metric.field)

@@ -15,9 +15,9 @@ from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.metrics import NamedRequests, Selection, kinds_of
 
 SLACK_S = 0.5
-"""The minimum sample length, and the tolerance of a window's length: samples end late, and the last is cut off."""
+"""How far a window's length may be off, since samples can end late. Shorter samples are left out of windows."""
 _BUCKET_BITS = 9
-"""A bucket is 512 µs wide."""
+"""Latencies in µs are shifted right by this many bits to get their bucket, so a bucket is 512 µs wide."""
 
 
 class RequestWindow:
@@ -59,7 +59,7 @@ class RequestWindow:
         return True
 
     def _accumulate(self, second: SecondSample, times: int) -> None:
-        """Add (1) or remove (-1) a second."""
+        """Add a sample to the statistics if ``times`` is 1, or remove it if ``times`` is -1."""
         of = self._selection
         part = (
             OperationSample.merged(of.matching_rows(second.named))
@@ -94,7 +94,7 @@ class _WindowCounts:
         self._buckets: dict[int, int] = {}
 
     def add(self, latencies: Mapping[int, int], times: int = 1) -> None:
-        """Count values, or remove them (-1)."""
+        """Add the counts of these latencies if ``times`` is 1, or remove them if ``times`` is -1."""
         # inlined, since this loop delays the load of this process
         counts, buckets = self._counts, self._buckets
         for took, count in latencies.items():

@@ -70,7 +70,7 @@ def _needs_no_load(threshold: Threshold) -> bool:
 
 
 def planned_scenarios(settings: Settings) -> tuple[str, ...]:
-    """Return the scenarios that will run; in the TUI, any may."""
+    """Return the names of the scenarios that will run. In the TUI these are all, since the user may start any."""
     if settings.command == DRILL:
         return (DRILL_NAME,)
     if settings.command == SWEEP:

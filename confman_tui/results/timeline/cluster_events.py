@@ -14,11 +14,11 @@ from confman_tui.history.stream_records import StreamSample
 
 @dataclass(frozen=True, slots=True)
 class ClusterChanged:
-    """The view of the cluster after a poll. A gauge: newer ones replace older ones."""
+    """The state of the cluster after a poll. Each such event supersedes the previous one."""
 
     view: ClusterView
     loop_lag_s: float
-    """The last delay of a timer on the session's own loop, in seconds."""
+    """How late the latest timer on the session's event loop fired, in seconds."""
     news: bool = True
     """Whether the leader, a term or a state has changed since the previous event, and not only latencies."""
 
@@ -31,7 +31,9 @@ class HealthChanged:
     news: bool = True
     """Whether a finding or a role has changed since the previous event, and not only numbers."""
     raised: tuple[HealthFinding, ...] = ()
+    """Health problems that are new since the previous event."""
     cleared: tuple[HealthFinding, ...] = ()
+    """Health problems that have ended since the previous event."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,12 +45,13 @@ class FactObserved:
 
 @dataclass(frozen=True, slots=True)
 class WritesAcknowledged:
-    """Acknowledged writes since the last such event, from the scenario and the probe alike; about 5 times a second."""
+    """The writes of the load and of monitoring that were acknowledged since the last such event (about 5 a second)."""
 
     counts: tuple[tuple[float, int], ...]
     """(start of a slot of 50 ms, acknowledgements in it), in order, empty slots left out."""
     at: float
     open_window: WriteWindow | None = None
+    """The write downtime that is in progress, if any."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,7 +70,7 @@ class FaultCaused:
 
 @dataclass(frozen=True, slots=True)
 class ElectionMeasured:
-    """An election was measured. Emitted again when the 90 % recovery time or more of its cause is known."""
+    """An election was measured. Emitted again when throughput is back at 90 %, or more is known about the cause."""
 
     election: Election
     explained: bool = False
@@ -75,19 +78,19 @@ class ElectionMeasured:
     freed: bool = False
     """Whether this is an update that only adds `Election.stuck_writes`, the count of stalled writes."""
     stall_ended: bool = False
-    """Whether this is an update that only adds the client stall."""
+    """Whether this is an update that only adds how long users went without a successful request."""
 
 
 @dataclass(frozen=True, slots=True)
 class ReturnMeasured:
-    """A failed node has caught up, or waiting for it has ended. Emitted again when the recovery's cost is known."""
+    """A failed node has caught up, or the wait for it ended. Emitted again once its effect on writes is known."""
 
     returned: NodeRecovery
 
 
 @dataclass(frozen=True, slots=True)
 class StreamsSampled:
-    """A second of a run with watchers or leases has ended."""
+    """One second's metrics of the watch streams and leases in a run."""
 
     sample: StreamSample
 

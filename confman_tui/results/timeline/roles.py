@@ -23,11 +23,11 @@ class LeadershipStart:
 
 
 class Roles:
-    """The history of Raft roles, built from cluster views and from facts, whose times are more exact."""
+    """The history of Raft roles, built from polled cluster states and from observed changes, which have exact times."""
 
     def __init__(self) -> None:
         self.known_until: float | None = None
-        """The time of the latest view."""
+        """The time of the latest polled cluster state."""
         self.leader: Track[str | None] = Track()
         """The leader's base URL; None while no node led."""
         self.term: Track[int] = Track()
@@ -39,7 +39,6 @@ class Roles:
         self._changes: deque[LeadershipStart] = deque(maxlen=MAX_RECORDS)
         self._last_leader_and_term: tuple[str, int | None] | None = None
         self._term_lags = False
-        """Whether the latest leader was reported with its predecessor's term."""
 
     def copy(self) -> Roles:
         clone = copy(self)

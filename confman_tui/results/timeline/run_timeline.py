@@ -46,10 +46,13 @@ class RunTimeline:
         self.faults: deque[Fault] = deque(maxlen=MAX_RECORDS)
         self.elections: list[Election] = []
         self.returns: list[NodeRecovery] = []
+        """How each node recovered after its fault was undone."""
         self.windows: deque[WriteWindow] = deque(maxlen=MAX_RECORDS)
         """Finished periods of write downtime."""
         self.streams: list[StreamSample] = []
+        """Per-second metrics of watch streams and leases."""
         self.watched = WatchSummary()
+        """Totals from monitoring: elections, leaderless time and health problems."""
         self.roles = Roles()
         self._open: WriteWindow | None = None
         self._ending: WriteWindow | None = None
@@ -120,7 +123,8 @@ class RunTimeline:
             self._abandoned.append(replace(before, end=event.at))
 
     def _drop_abandoned_within(self, window: WriteWindow) -> None:
-        """Forget downtime that was abandoned too early: a write was in flight all the time."""
+        """Drop the abandoned downtimes that this period covers: a write was in flight after all, so it had not
+        ended."""
         while self._abandoned and self._abandoned[-1].start >= window.start - _FAULT_TOLERANCE_S:
             self._abandoned.pop()
 
@@ -128,7 +132,7 @@ class RunTimeline:
         return tuple(fault for fault in self.faults if start <= fault.at < end)
 
     def outages(self, began: float, ended: float, now: float | None = None) -> tuple[Outage, ...]:
-        """Return the whole outages that overlap the interval, in order; open ones last until ``now`` or ``ended``."""
+        """Return the write downtimes that overlap the interval, unclipped; ongoing ones end at ``now`` or ``ended``."""
         now = ended if now is None else now
         unsettled = filter(None, (*self._abandoned, self._ending, self._open))
         windows = (*self.windows, *(replace(one, end=None) if (one.end or now) > now else one for one in unsettled))
@@ -156,8 +160,9 @@ class RunTimeline:
         return Outage(start, end - start, window.uncertainty_s, fault, cause, lasting=window.end is None)
 
     def interruptions(self, start: float, end: float, now: float) -> list[tuple[float, float, float]]:
-        """Return (start, end, seconds) of the merged leaderless or write-downtime periods that overlap the interval.
-        ``seconds`` is the period's longest outage, or else its leaderless time, uncut."""
+        """Return (start, end, seconds) of each period without a leader or without writes that overlaps the interval.
+        Overlapping periods are merged. ``seconds`` is the longest write downtime in the period or, if it has none, its
+        length."""
         spans = [(one.start, one.end, one.seconds) for one in self.outages(start, end, now)]
         earliest = min(start, spans[0][0]) if spans else start
         led = self.roles.leader.between(earliest - 3600.0, self.roles.known_until or start)
@@ -197,9 +202,11 @@ def outages_by_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:
 class IncidentKind(StrEnum):
     FAULT = "fault"
     LOST = "lost"
+    """The leader was lost."""
     ELECTION = "election"
     OUTAGE = "outage"
     RETURN = "return"
+    """A node recovered from a fault."""
     LOAD = "load"
     """The rate was changed, or the generator became the limit."""
     OTHER = "other"

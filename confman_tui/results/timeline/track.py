@@ -34,7 +34,7 @@ class Track(Generic[V]):
             self._thin()
 
     def _thin(self) -> None:
-        """Drop values of the older half that lasted less than half a second and then, if needed, the oldest ones."""
+        """Free memory: drop old values that lasted less than half a second and then, if needed, the oldest ones."""
         half = self.MAX_CHANGES // 2
         starts, values = self._starts, self._values
         result = [0, *(i for i in range(1, half) if starts[i + 1] - starts[i] >= 0.5), *range(half, len(starts))]

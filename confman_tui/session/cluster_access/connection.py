@@ -105,9 +105,11 @@ class ClusterConnection:
         clock: Clock,
         ending: asyncio.Event | None = None,
     ) -> None:
-        """``stop`` is set when the current activity must end, and ``ending`` (if given) when the program must."""
+        """``stop`` is set when the current activity must end. ``ending``, if given, is set when the program is
+        exiting."""
         nodes = found.nodes
         self.found = found
+        """The nodes, system and credentials with which the cluster was identified."""
         self.demo = demo
         self._settings = settings
         self._engine = engine
@@ -120,6 +122,7 @@ class ClusterConnection:
         self.connection_limit: ConnectionLimit | None = None
         host = parse_node(settings.host)
         self.entry = host if host in nodes else nodes[0]
+        """The endpoint that gets the first user: ``--host`` if it is a node, else the first node."""
         timeout_s = self.request_timeout_s
         options = TlsOptions.of(settings)
         self.insecure = options.insecure and needs_tls(nodes)
@@ -224,7 +227,7 @@ class ClusterConnection:
         )
 
     def _pause_probe_while_full(self) -> None:
-        """Pause the probe near the quota: a dashboard that is left open must not write the last bytes."""
+        """Pause the probe's writes near the storage quota, so that an idle dashboard never fills the database."""
         full = self.dataset.claimed and self.dataset.polled_space.left == 0
         if full and self._probe_paused is None:
             self._probe_paused = asyncio.create_task(self.monitor.observer.stop_probe())
@@ -272,7 +275,8 @@ class ClusterConnection:
         self._certificates = asyncio.get_running_loop().call_later(CERTIFICATES_EVERY_S, again)
 
     async def _refuse_wrong_endpoints(self) -> None:
-        """Raise ClusterError for a wrong system or rejected credentials; monitoring needs one good endpoint."""
+        """Raise ClusterError for a wrong system or rejected credentials. Commands that only monitor get a warning about
+        a wrong system instead, as long as one endpoint responds."""
         view, now = self.monitor.view, self._clock()
         try:
             if self.demo is None and not self.found.assumed:
@@ -312,7 +316,8 @@ class ClusterConnection:
         return monitor.view.write_endpoint
 
     async def count_entries(self) -> int | None:
-        """Count the cluster's keys, through elections; None after a stop. Raises ClusterError if it is unavailable."""
+        """Count the cluster's keys, retrying if the leader changes; None after a stop. Raises ClusterError if the
+        cluster is unavailable."""
         if await self.wait_for_leader() is None:
             return None
         requests = LeaderRequests(lambda: self.monitor.view.write_endpoint, self._stop)
@@ -401,7 +406,7 @@ class ClusterConnection:
             await asyncio.to_thread(self.demo.stop)
 
     def abandon(self) -> None:
-        """Resume paused nodes and end the demo cluster at once, without waiting for anything else. Any thread."""
+        """Resume paused nodes and end the demo cluster at once, without waiting for anything else. Thread-safe."""
         with contextlib.suppress(Exception):
             self.incidents.injector.resume_all()
         with contextlib.suppress(Exception):

@@ -54,14 +54,15 @@ class ConnectionLimit:
         return f"{self.connections} connections from one address ({self.setting})"
 
     def safe_users(self, request_timeout_s: float, stream_connections: int = 0) -> int:
-        """Return how many users can send to one node, even through a stall."""
+        """Return how many users can send to one node without exceeding the limit, even while the leader hangs."""
         return max(
             1, max(self.connections - RESERVED_IN_STALL - stream_connections, 30) // ceil(STALL_S / request_timeout_s)
         )
 
     def check(self, plan: RunPlan, nodes: int, *, stalls: bool, stream_connections: int = 0) -> str:
-        """Raise UsageError if the run exceeds the limit; return a warning if an unplanned stall would, else "".
-        ``nodes`` get load; ``stalls``: the run pauses or isolates a node; ``stream_connections`` are per node."""
+        """Raise UsageError if the run exceeds the limit. Return a warning if it would do so only if the leader hung,
+        else "". ``nodes`` is the number of nodes under load, ``stalls`` is whether the run pauses or isolates a node,
+        and ``stream_connections`` is the number of connections that watchers and leases need per node."""
         # Users of a node that fails move to the others.
         shared_by = max(1, nodes - 1) if _one_node_per_user(plan) else 1
         safe = shared_by * self.safe_users(plan.request_timeout_s, stream_connections)

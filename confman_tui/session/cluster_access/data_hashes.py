@@ -57,7 +57,8 @@ async def show_comparison(cluster: ClusterConnection) -> None:
 
 
 async def compare_again(cluster: ClusterConnection) -> str:
-    """Compare the hashes and describe the result. An earlier difference remains until its members agree or leave."""
+    """Compare the hashes and describe the result. A difference found earlier stays recorded until the members concerned
+    agree or leave the cluster."""
     tracker = cluster.monitor.health.tracker
     agreement = tracker.agreement
     # A member whose data has diverged does not count as working, and would be left out.

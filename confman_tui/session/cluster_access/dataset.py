@@ -1,4 +1,4 @@
-"""The benchmark's data on the cluster: reserves a tier, seeds it, resets it and removes it."""
+"""The benchmark's data on the cluster: reserves a tier (a named data set size), seeds, resets and removes it."""
 
 from __future__ import annotations
 
@@ -86,8 +86,8 @@ class Dataset:
         self.keys: tuple[tuple[str, str], ...] = ()
         """The seeded (namespace, key) pairs, and those added by `fill`."""
         self.seeded_bytes = 0
+        """The size of each seeded value."""
         self._seeded_keys: tuple[tuple[str, str], ...] = ()
-        """Only the seeded pairs, while `fill` has added others."""
         self.seeded = False
         """Whether all of the tier's keys exist."""
         self.maybe_overwritten = False
@@ -109,6 +109,7 @@ class Dataset:
         self._other_keys: int | None = None
         """Counted once, because that is expensive for a large cluster."""
         self.registry_files: tuple[str, ...] = ()
+        """The path of the JSON file that lists the seeded keys; empty until it is written."""
         self.before_removing: Callable[[], Awaitable[None]] | None = None
         """Called before keys that runs have written are removed."""
 
@@ -121,7 +122,7 @@ class Dataset:
 
     @property
     def default_value_bytes(self) -> int:
-        """Size of the tier's seeded values, unless a series needs another."""
+        """The size of the tier's seeded values in bytes, unless a series of runs asks for another size."""
         return self.tier.value_bytes or self.settings.payload_bytes
 
     async def space(self) -> Space:
@@ -179,8 +180,8 @@ class Dataset:
             raise UsageError(f"the folder {folder} can't hold a lock: {os_error_text(error)}") from error
 
     async def survey(self, *, claimed_elsewhere: bool = True) -> Survey:
-        """Find this program's data, for the requested tier or all. ``claimed_elsewhere`` includes tiers claimed from
-        other machines, whose programs may or may not still run."""
+        """Find this program's data on the cluster, for the requested tier or for all tiers. With ``claimed_elsewhere``,
+        tiers reserved from other machines are included, whose programs may or may not still run."""
         node = self._leader() or self._monitor.live()[0]
         seen = await removal.survey(
             self._client, node, claimed_elsewhere=claimed_elsewhere, other_keys=self._other_keys
@@ -193,7 +194,7 @@ class Dataset:
         return seen
 
     async def announce_leftovers(self) -> None:
-        """Report data of others and of earlier runs, once, before seeding."""
+        """Report, once before seeding, the keys of other programs and the data left by earlier runs."""
         mine = self._lease.namespace if self._lease is not None else ""
         if not (facts := self._client.system.facts).lists_keys:
             text = f"{facts.title} can't list keys: leftovers and benchmarks on other machines are not checked"
@@ -208,7 +209,7 @@ class Dataset:
             self._emit(LeftoversFound(self._leftovers))
 
     async def remove_leftovers(self) -> None:
-        """Remove the free namespaces found by `survey`, except this program's own seeded data."""
+        """Remove the unreserved namespaces found by `survey`, except this program's own seeded data."""
         if self.settings.command != CLEAN:
             # The dashboard may have been open for hours: this or another program may use some of them by now.
             announced = set(self._leftovers) - {self._lease.namespace if self._lease is not None else ""}
@@ -233,11 +234,13 @@ class Dataset:
         )
 
     async def removal_text(self, namespaces: Sequence[str]) -> str:
-        """Say on which members these namespaces are gone. Shared ones are left out: others may still write there."""
+        """Return a phrase that says from which members these namespaces have been removed. Namespaces shared with other
+        benchmarks are ignored, because those may still write there."""
         return await removal_text(self._client, self._monitor.view, set(namespaces) - set(SHARED_NAMESPACES))
 
     async def seed(self, payload_bytes: int | None = None) -> None:
-        """Write the tier's keys and registry; a stop leaves it unseeded. Raises UsageError if over quota."""
+        """Write the tier's keys and the file that lists them. After a stop the tier counts as unseeded. Raises
+        UsageError if the keys would exceed the storage quota."""
         (await self.space()).check("seeding", self.tier.keys, payload_bytes or self.default_value_bytes)
         await check_value_size(self._client, self._leader(), payload_bytes or self.default_value_bytes)
         self.dirty = True
@@ -342,14 +345,15 @@ class Dataset:
             self._key_space = None
 
     async def remove_spent_probe_keys(self) -> None:
+        """Remove the keys that this program's write probe wrote and no longer uses."""
         # Only these, because programs on other tiers share the namespace, and the probe still writes there.
         await removal.remove_keys(
             self._client, self._leader, PROBE_NAMESPACE, self._monitor.observer.is_retired_probe_key, self._stop
         )
 
     async def change_tier(self, name: str) -> None:
-        """Reserve the named tier and clean the current one, which a stop leaves reserved but unseeded. Raises
-        ClusterError, changing nothing, if the new tier is in use or writes fail."""
+        """Reserve the named tier and remove the current tier's data. After a stop, the current tier stays reserved but
+        unseeded. Raises ClusterError, changing nothing, if the new tier is in use or writes fail."""
         if not self.claimed:
             self.settings, self.tier = replace(self.settings, tier=name), TIERS[name]
         elif name != self.tier.name:
@@ -398,7 +402,7 @@ class Dataset:
             await lease.release(self._client, self._leader)
 
     def close(self) -> None:
-        """Release only the claim on this machine, without a request to the cluster."""
+        """Release only the tier's lock on this machine, without a request to the cluster."""
         lease, self._lease = self._lease, None
         with contextlib.suppress(ClusterError):
             if lease is not None:

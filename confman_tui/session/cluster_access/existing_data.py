@@ -20,7 +20,7 @@ MAX_KEYS = 100_000
 
 
 class ExistingData(Dataset):
-    """The keys of the user's namespaces. Changing them raises UsageError; claiming and cleaning do nothing."""
+    """The keys of the user's namespaces. Changing them raises UsageError; `claim` and `clean` do nothing."""
 
     @property
     def namespaces(self) -> tuple[str, ...]:
@@ -35,7 +35,7 @@ class ExistingData(Dataset):
         return len(self.keys)
 
     async def claim(self) -> None:
-        """Does nothing: a reader need not keep others out."""
+        """Do nothing: a benchmark that only reads need not reserve any keys."""
 
     async def announce_leftovers(self) -> None:
         """Does nothing: leftovers could not be removed anyway."""

@@ -41,9 +41,9 @@ class ClusterFound:
     assumed: bool = False
     """Whether no node has responded yet, so that the system or the protocol may turn out to be wrong."""
     membership: Membership | None = None
-    """With ``nodes`` as its endpoints; None if the system does not list its members."""
+    """The cluster's members, whose endpoints are ``nodes``; None if the system does not list its members."""
     offers_grpc: bool = False
-    """Whether workloads that prefer gRPC get it, whatever ``access`` says."""
+    """Whether workloads that prefer gRPC use it, even if ``access`` names another protocol."""
 
     def access_for(self, workload: Workload) -> Access:
         return replace(self.access, protocol=GRPC) if workload.prefers_grpc and self.offers_grpc else self.access

@@ -1,4 +1,4 @@
-"""Formats what `clean` found of this program's data on a cluster."""
+"""Formats the messages of the `clean` command about benchmark data that is in use or absent."""
 
 from __future__ import annotations
 

@@ -34,7 +34,8 @@ def configured_system(name: str, settings: Settings) -> System:
 
 
 async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Settings) -> dict[str, str]:
-    """Run `Plugin.setup` and return the detected options. Only writing commands wait (``--wait``) for a node."""
+    """Run `Plugin.setup` and return the options that it detected. Commands that write retry for up to ``--wait``
+    seconds until a node responds; other commands try each node once."""
     system, writing = client.system, settings.command not in MONITORING
     if not isinstance(system, PluginSystem) or not system.plugin.supports("setup"):
         return {}

@@ -1,5 +1,6 @@
-"""Writes ``events.ndjson.gz`` for replays: a header line, then one event per line. The gzip file has several members of
-whole lines, so damage costs at most the rest of one. It is flushed every second, so it survives a kill."""
+"""Writes ``events.ndjson.gz`` for replays: a header line, then one event per line. The file consists of several gzip
+members (independently compressed parts), so damage loses at most the rest of one part. It is flushed every second, so
+it survives a kill."""
 
 from __future__ import annotations
 
@@ -24,7 +25,7 @@ FLUSHES_PER_GZIP_MEMBER = 60
 MAX_QUEUED_EVENTS = 200_000
 """Events beyond this are dropped and counted when the disk is slow."""
 _COMPRESSION_LEVEL = 3
-"""Half the time of zlib's default level, for a tenth more bytes."""
+"""Takes half the time of zlib's default level, and makes the file a tenth larger."""
 _MAX_BATCH_EVENTS = 1_000
 _CLOSE_TIMEOUT_S = 5.0
 
@@ -57,7 +58,7 @@ class EventsWriter:
         self._thread.start()
 
     def write(self, at: float, event: Event) -> None:
-        """Record an event emitted at ``at``. From any thread, but one at a time; never fails."""
+        """Queue an event emitted at ``at``. Any thread may call this, but only one at a time. Never raises."""
         if self.error or self._end.is_set() or len(self._waiting) >= MAX_QUEUED_EVENTS:
             self.lost += 1
             return

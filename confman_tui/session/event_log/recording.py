@@ -44,7 +44,8 @@ class StateEvents:
 
 
 class WatchEventFilter:
-    """Thins out the events of ``watch`` to keep a week small: every change, but few unchanged gauges."""
+    """Thins out the events of the ``watch`` command, so that a week's recording stays small. Every change is saved, but
+    periodic readings without a change are saved only every 30 s."""
 
     def __init__(self) -> None:
         self._fast_polling = True
@@ -85,8 +86,8 @@ class Recording:
         *,
         sparse: bool = False,
     ) -> None:
-        """Start with the state events ``before``; ``sparse`` applies `WatchEventFilter`. Any thread may call
-        ``on_error``."""
+        """Open the file and write ``before``, the events that describe the current state. With ``sparse``, events are
+        thinned out by `WatchEventFilter`. ``on_error`` may be called from any thread."""
         self.folder = folder
         self._sparse = WatchEventFilter() if sparse else None
         self._ends: float | None = None

@@ -55,7 +55,7 @@ class RecordedEvents:
 
     @property
     def remark(self) -> str:
-        """A sentence on the events that were skipped, or "". Complete once all events were decoded."""
+        """A sentence about the events that were skipped, or "". It is final only after all events have been decoded."""
         return self._reader.remark
 
     def count_until(self, at: float) -> int:

@@ -1,4 +1,4 @@
-"""Monitors one cluster: turns polls, view changes and the write stream into events. Used on one event loop."""
+"""Monitors one cluster: turns status polls and acknowledged writes into events. Used on one event loop."""
 
 from __future__ import annotations
 
@@ -44,9 +44,9 @@ from confman_tui.systems import SYSTEMS
 from confman_tui.systems.signs import signs_of
 
 DRAIN_INTERVAL_S = 0.2
-"""How often the write stream is drained during fast polling and outside runs."""
+"""How often finished writes are collected (drained) during fast polling and outside runs."""
 QUIET_RUN_DRAIN_INTERVAL_S = 0.5
-"""Longer in a run without trouble, where each wake-up of this loop delays a request."""
+"""The same interval during an undisturbed run. It is longer because each wake-up of this loop delays a request."""
 UNCHANGED_VIEW_INTERVAL_S = 1.0
 FAST_POLLING_WAIT_S = 0.3
 """The longest delay of a fault while fast polling starts, so that the state before it is known precisely."""
@@ -66,7 +66,7 @@ class ChangeListener(Protocol):
         """Handle a poll, after all its changes were reported."""
 
     def on_writes(self, drained: WriteActivity) -> None:
-        """Handle newly drained writes; called several times a second."""
+        """Handle the writes that have finished since the last call; called several times a second."""
 
 
 class Monitor:
@@ -83,14 +83,13 @@ class Monitor:
     """Periods of write downtime that ended since the last run began."""
     metrics: MetricsHistory
     register_listeners: list[Callable[[Operation], None]]
-    """Called with each finished operation on a register; must return at once."""
+    """Called with each finished read or write of a register (a key that tests for stale reads); must not block."""
     _worst_lag_s = 0.0
     _last_freeze = (0.0, 0.0)
     """Start and end of the last noticeable freeze of this process."""
     _view_emitted_at = 0.0
     _loop: asyncio.AbstractEventLoop | None = None
     _untrusted: dict[str, str]
-    """Nodes whose certificate is not accepted, with the reason."""
     _local_limit_text = ""
     _fast_polling_began: asyncio.Event
 
@@ -103,14 +102,18 @@ class Monitor:
     ) -> None:
         """Prepare to poll. ``on_view`` gets the view after each poll, before any other listener."""
         self.names = short_names(options.nodes)
+        """The short display name of each endpoint."""
         self.facts = SYSTEMS[options.access.system].facts
+        """The fixed properties of the system under test, such as its title and election timeout."""
         self.windows = []
         self._emit, self._on_view = emit, on_view
         self._clock = clock
         self.machine = ViewMachine(options.membership or options.nodes)
+        """The state machine that derives the view of the cluster from the polls."""
         write_times = SharedWriteTimes()
         self.recorder = HistoryRecorder(write_times, self._on_load_trouble)
         self.pace = options.pace
+        """The configured intervals of polls and probe writes."""
         self.metrics = MetricsHistory()
         system = SYSTEMS[options.access.system]
         links = options.metrics and bool(system.metrics.health.peers)
@@ -328,7 +331,7 @@ class Monitor:
         self._changed.set()
 
     def drain(self) -> None:
-        """Drain the stream of writes and emit the results."""
+        """Collect the writes that finished since the last call, and emit their counts and any write downtime."""
         drained = self.recorder.drain(self._clock())
         self.health.tracker.take_successes(
             {node: sent for node, (sent, _) in self.recorder.stream.latest_write_by_node.items()}

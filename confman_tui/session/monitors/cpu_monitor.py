@@ -226,7 +226,7 @@ class GeneratorMonitor:
         self._last_tui_report = (self._clock(), seconds)
 
     async def prepare_run(self) -> None:
-        """Search for new processes now: beside a run's first requests, that would add to their latency."""
+        """Search for new processes before the run, because a search during its first requests would delay them."""
         self._meter.rescan_children()
         self._has_read.clear()
         self._wake.set()
@@ -240,7 +240,8 @@ class GeneratorMonitor:
         self._wake.set()
 
     def align(self, at: float) -> None:
-        """Schedule further readings just before the end of each of the run's seconds; ``at`` is such an end."""
+        """Time further readings to fall just before each one-second sample of the run ends; one sample ends at
+        ``at``."""
         self._aligned_at = at - READ_AHEAD_S
 
     async def _sample_forever(self) -> None:

@@ -1,4 +1,5 @@
-"""Explains spurious elections from node metrics: slow heartbeats, slow WAL fsyncs, snapshots. No I/O."""
+"""Explains spurious elections (those whose old leader had not failed) by signs of overload (strain) in node metrics:
+slow heartbeats, slow WAL fsyncs and snapshots. No I/O."""
 
 from __future__ import annotations
 
@@ -20,7 +21,6 @@ class ElectionStrain:
     def __init__(self, metrics: MetricsHistory) -> None:
         self._metrics = metrics
         self._waiting: dict[float, Election] = {}
-        """The elections for which the old leader's metrics are still missing, by origin."""
 
     def with_strain_evidence(self, election: Election) -> Election:
         """Return the election, with the leaders' strain added if it is spurious and the metrics have arrived."""

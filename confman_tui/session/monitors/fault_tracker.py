@@ -81,7 +81,8 @@ class FaultTracker:
             self._monitor.observer.poll_faster("a fault or a recovery is in progress")
 
     def _undo_if_leaderless(self, view: ClusterView) -> None:
-        """Undo faults that cause an unintended outage. A leader under which no write succeeds counts as none."""
+        """Undo the active faults if they cause an unintended outage: no leader, or a leader that completes no
+        writes."""
         active = [cycle for cycle in self.log.awaiting_undo() if cycle.ended_at is None]
         working = view.leader is not None and self._monitor.open_window is None
         if working or not active or any(cycle.may_lose_quorum for cycle in active):

@@ -23,7 +23,8 @@ class HealthMonitor:
         self.tracker = HealthTracker(limits, checks=checks, links=links)
         self._first_poll_at = inf
         self.current: ClusterHealth | None = None
-        """None until every endpoint has been polled, and its first checks have had a moment."""
+        """The latest health; None until every endpoint has been polled and the first checks are conclusive or 1 s
+        old."""
         self._emit = emit
 
     def on_poll(self, poll: Poll, view: ClusterView, *, view_changed: bool, under_load: bool) -> None:

@@ -32,7 +32,8 @@ from confman_tui.session.monitors.stall_log import StallLog
 
 
 class IncidentTracker:
-    """The monitor's `ChangeListener`. Used on the session's loop, except for the thread-safe ``injector``."""
+    """Receives the monitor's observations and measures the faults, elections and recoveries in them. Used on the
+    session's loop, except for the thread-safe ``injector``."""
 
     def __init__(
         self,
@@ -57,18 +58,20 @@ class IncidentTracker:
         self._strain = ElectionStrain(monitor.metrics)
         self._stalled = StalledWriteCounter(monitor.recorder.slow)
         self.stalls = StallLog()
+        """How long the load's users were blocked, second by second."""
         self._stalling: dict[float, Election] = {}
-        """By origin, the elections whose client stall is not known yet."""
+        """The elections, by start time, for which it is not yet known how long they blocked clients."""
         self.elections: list[Election] = []
         self._recovery_timer = RecoveryTimer(monitor.recorder.stream)
         monitor.listener = self
         monitor.register_listeners.append(self._on_register)
         self.tracker = FaultTracker(monitor, injector, self._recovery_timer, emit)
+        """Injects and undoes faults, and follows their effect."""
         self.recoveries: list[NodeRecovery] = []
 
     @property
     def faults(self) -> list[Fault]:
-        """The faults that took effect and what ended them, in order."""
+        """The faults that took effect and the actions that undid them, in order."""
         return self.tracker.log.observed()
 
     # -- observations
@@ -151,7 +154,7 @@ class IncidentTracker:
             self._emit(ElectionMeasured(election, explained, freed))
 
     def recovery_after(self, ended: Fault) -> NodeRecovery | None:
-        """Return the recovery that followed this undo, as far as it is known; None if it ended no fault."""
+        """Return what is known of the recovery after ``ended``, an action that undid a fault; None if it undid none."""
         other = next((other for other in self.recoveries if (other.node, other.at) == (ended.node, ended.at)), None)
         return other or self._recovery_timer.so_far(ended)
 

@@ -62,7 +62,7 @@ class ReadCheck:
             self._monitor.observer.start_registers(self._run_id)
 
     async def stop(self) -> bool:
-        """Stop the registers and log their last operations; returns whether they were running."""
+        """Stop reading and writing the registers and report the last reads. Returns whether the check was running."""
         if not self._running:
             return False
         await self._monitor.observer.stop_registers()
@@ -71,7 +71,7 @@ class ReadCheck:
         return True
 
     def drop(self) -> None:
-        """Stop the registers of an aborted run without waiting."""
+        """Stop the check of an aborted run, without waiting for its requests in flight."""
         if self._running:
             self._running = False
             self._monitor.observer.stop_registers_nowait()

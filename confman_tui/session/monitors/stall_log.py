@@ -1,4 +1,4 @@
-"""Attributes the load's client stalls to elections and drill rounds."""
+"""Attributes client stalls (periods in which users wait for a response) to elections and drill rounds."""
 
 from __future__ import annotations
 
@@ -24,16 +24,17 @@ class _Second(NamedTuple):
 
 
 class StallLog:
-    """The stalls of the latest seconds. They outlast their cause: etcd holds a write for 7 s after a 1 s election."""
+    """The client stalls of the last hour of load, second by second. A stall can last longer than its cause: etcd keeps
+    a write waiting for 7 s after an election of 1 s."""
 
     def __init__(self) -> None:
         self._seconds = deque[_Second](maxlen=_HISTORY_SECONDS)
         self._bits: dict[int, int] = {}
         self.idle = True
-        """Whether no load is reporting seconds."""
+        """Whether no load is running, so that no samples arrive."""
 
     def add(self, sample: SecondSample) -> None:
-        """Add the next second's sample, which must not be compacted yet."""
+        """Add the next second's sample, which must still contain its list of stalled users."""
         self.idle = False
         hit = sum(1 << self._bits.setdefault(user, len(self._bits)) for user in set(sample.stalled))
         settled = sample.users > 0 and not sample.still_stalled  # without users, no worker reported in time
@@ -49,7 +50,7 @@ class StallLog:
         return any(second.settled and second.end >= at for second in reversed(self._seconds))
 
     def between(self, start: float, end: float) -> ClientStall | None:
-        """Return the stall that overlaps this period, to its end as far as known; None if there was no load."""
+        """Return the stall that overlaps this period, including its known part after ``end``; None without load."""
         longest_s, hit, settled = None, 0, True
         for second in self._seconds:
             if second.start >= end and settled:
@@ -59,7 +60,8 @@ class StallLog:
         return None if longest_s is None else ClientStall(round(longest_s, 6), hit.bit_count())
 
     def with_client_stall(self, election: Election, *, final: bool = False) -> Election:
-        """Return the election with its client stall added once that is over, or with ``final`` as far as known."""
+        """Return the election with its client stall added, if the stall is over. With ``final``, the part known so far
+        is added even if it is not over."""
         end = election.origin + max(election.first_write_s or 0.0, election.serving_s or 0.0)
         stall = self.between(election.origin, end) if final or self.settled_after(end) else None
         return replace(election, client_stall_s=stall.seconds, stalled_users=stall.users) if stall else election

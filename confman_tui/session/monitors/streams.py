@@ -30,7 +30,7 @@ from confman_tui.workloads.streams.lease_registry import revoke_registered
 from confman_tui.workloads.streams.leases import MAX_RENEWALS_PER_S, MIN_RENEWALS_PER_TTL
 
 _MIN_FINISH_S = 10.0
-"""Time for the last checks, even with a short ``--wait``."""
+"""The minimum time allowed for the last watch events and lease renewals, even with a short ``--wait``."""
 _LEASE_REMOVAL_TIMEOUT_S = 2.0
 """How long the removal of leases goes on after a stop, or without progress. The final cleanup tries again."""
 
@@ -70,7 +70,6 @@ class StreamMonitor:
         self._child: tuple[ChildProcess, MessagePipe] | None = None
         self._ready, self._ended = asyncio.Event(), asyncio.Event()
         self._pending: list[Operation] = []
-        """Operations from before the run's history was opened."""
         self._members: tuple[str, ...] = ()
         self._error = ""
         self._last = StreamSample(0.0, 0.0)

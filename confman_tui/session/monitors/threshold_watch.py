@@ -38,7 +38,6 @@ class ThresholdWatch:
         self._clock = clock
         self._reported: tuple[ThresholdResult, ...] = ()
         self._began: float | None = None
-        """The start of the first second after the warm-up."""
 
     def begin(self) -> None:
         if self._live is not None:

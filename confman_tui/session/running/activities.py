@@ -123,7 +123,7 @@ class Activities:
         self._sink(DeferredRunDropped(waiting, now(), why))
 
     def confirm_seeding(self, volume: Volume) -> None:
-        """Accept this volume, and restart the activity that was refused because of it."""
+        """Accept this amount of data to seed, and restart the activity that was refused because of it."""
         self._session.confirmed_bytes = volume.size
         if self._latest is not None:
             self.begin(self._latest)

@@ -1,5 +1,6 @@
-"""Writes canary keys beside a workload that overwrites or deletes keys. Reading a key back shows only its last write,
-which can hide a lost stretch of the log; canaries are never overwritten, so the durability check sees it."""
+"""Writes canaries (unique keys that are never overwritten) during a workload that overwrites or deletes keys. Reading
+an overwritten key back shows only its last write, which can hide lost Raft log entries; a lost canary is always noticed
+by the durability check."""
 
 from __future__ import annotations
 
@@ -18,13 +19,14 @@ _MAX_IN_FLIGHT = 4
 
 
 class _LogOnlyRecorder:
-    """Keeps canaries out of write downtime: a pause of the session's loop would look like an outage."""
+    """Logs canary writes without using them to measure write downtime, where a pause of the session's event loop would
+    look like an outage."""
 
     def __init__(self, recorder: HistoryRecorder) -> None:
         self._recorder = recorder
 
     def started(self, at: float) -> None:
-        """Do nothing, so that the real probe keeps its pace."""
+        """Do nothing, so that canary writes don't change the timing of the monitor's own probe writes."""
 
     def ended(self, operation: Operation, /) -> None:
         self._recorder.log_only(operation)

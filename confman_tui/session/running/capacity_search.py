@@ -1,4 +1,5 @@
-"""Runs a capacity search: one open-loop trial after another, each on the seeded data and a drained cluster."""
+"""Runs a capacity search: one fixed-rate trial after another, each starting from the seeded data once the cluster has
+worked off the previous trial's requests (drained)."""
 
 from __future__ import annotations
 
@@ -39,7 +40,7 @@ QUOTA_SHARE = 0.5
 MIN_WARMUP_S = 1.0
 """The shortest warm-up of a trial, during which connections are opened."""
 IN_FLIGHT_S = 0.25
-"""A trial gets enough users to keep this many seconds of requests in flight, or four times the latency limit."""
+"""A trial gets enough users to keep up its rate at this latency, or at four times the latency threshold if higher."""
 DRAIN_REQUESTS, DRAIN_INTERVAL_S = 3, 0.05
 
 
@@ -113,7 +114,7 @@ class _Search:
         return found.confirmed and found.safe_rate == inf
 
     async def _run_trials(self, saver: SeriesSaver) -> str:
-        """Run trials until the search ends; returns `Capacity.cut_short`. Raises StoppedError."""
+        """Run trials until the search ends. Returns why it ended early, or "". Raises StoppedError."""
         session = self._session
         while True:
             series, found = saver.series, saver.series.capacity

@@ -40,7 +40,7 @@ def vary(
 
 
 def set_routing(session: Session, routing: str | None, keepalive_s: float) -> None:
-    """Set the routing of the next runs, unless ``--reads`` or ``--writes`` contradicts it."""
+    """Set how the next runs spread requests over the nodes, unless ``--reads`` or ``--writes`` contradicts it."""
     if routing not in (None, Routing.HEALTHY) and {session.settings.reads, session.settings.writes} - {Reads.ALL, None}:
         session.notice(f"routing {routing} uses all nodes: start without --reads and --writes", Level.WARNING)
     else:

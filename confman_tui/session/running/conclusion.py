@@ -87,7 +87,7 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
 def _member_problems(
     cluster: ClusterConnection, run: ScenarioRun, began: float, *, disturbed: bool = False
 ) -> list[tuple[str, str]]:
-    """List what is wrong with the members now, apart from our own faults."""
+    """Return the members' current problems, except those caused by faults that this program injected."""
     view, unrecovered = cluster.monitor.view, cluster.incidents.tracker.log.unrecovered()
     faulted = {node for cycle in (*unrecovered, *run.faults.cycles) if not cycle.problem for node in cycle.fault.nodes}
     health = cluster.monitor.health.tracker.assess(view)

@@ -1,4 +1,4 @@
-"""Runs an election drill in a session: starts the load, runs `drill_rounds`, writes the files."""
+"""Runs an election drill (repeated faults under load): starts the load, runs the rounds and saves the results."""
 
 from __future__ import annotations
 
@@ -39,9 +39,10 @@ from confman_tui.settings.scenarios import DRILL_NAME
 
 NODES_UP_TIMEOUT_S = 5.0
 STALL_REPORTED_S = 3.0
-"""Extra wait for a stall's report: one retry after the last timeout, and the one-second sample that shows it."""
+"""How long to wait beyond the request timeout to learn how long clients were blocked: enough for one retry, and for the
+one-second sample that reports it."""
 LOAD_SETTLES_S = 0.5
-"""How long it takes until all users have started and the stream of writes shows it."""
+"""How long it takes until all users have started and their writes are observed."""
 
 
 async def run_drill(session: Session) -> DrillEnded | None:
@@ -126,7 +127,7 @@ async def _plan(session: Session) -> DrillPlan:
 
 
 class LoadedCluster:
-    """The session's cluster under the drill's load; implements `DrillHost`."""
+    """Gives a drill's rounds access to the session's cluster and to the load on it; implements `DrillHost`."""
 
     def __init__(self, session: Session, run: ScenarioRun) -> None:
         self.result: ScenarioResult | None = None

@@ -37,13 +37,12 @@ from confman_tui.settings.scenarios import DRILL_NAME
 
 _CHECK_EVERY_S = 0.05
 LEADER_SURVIVES_S = 10.0
-"""With impaired links (`PARTIAL`), no election is expected once the leader has lasted this long."""
+"""After a fault that only impairs network links, no election is expected once the leader has lasted this long."""
 RECOVERY_COST_WAIT_S = 10.0
-"""The minimum wait after a recovery for its cost to clients to be measured."""
+"""The minimum time to wait, after a node has recovered, for the measurement of the effect on clients."""
 DOWN_S = 2.0
 """How long a rolling restart leaves a member down, to see that the others accept writes without it."""
 _BEFORE_S, _AFTER_S, _GRAPH_S = 2.0, 2.0, 30.0
-"""A round's graph of writes: seconds before the fault, after the recovery, and in total at most."""
 
 
 class DrillHost(Protocol):
@@ -53,7 +52,7 @@ class DrillHost(Protocol):
 
     @property
     def writes(self) -> WriteStream:
-        """The stream of all writes, drained several times a second."""
+        """The record of all writes, updated several times a second."""
 
     @property
     def stopping(self) -> bool: ...
@@ -68,15 +67,17 @@ class DrillHost(Protocol):
     async def sleep(self, seconds: float) -> None: ...
 
     def recovery_after(self, ended: Fault) -> NodeRecovery | None:
-        """Return the recovery that followed this undo, as far as it is known."""
+        """Return what is known of the node's recovery after ``ended``, the action that undid its fault."""
 
     async def stall_since(self, began: float, *, wait: bool) -> ClientStall | None:
-        """Return the client stall since ``began``. ``wait``: until it is over, so that no later round counts it."""
+        """Return how long clients were blocked since ``began``. With ``wait``, first wait until they no longer are, so
+        that no later round counts the same stall."""
 
     def round_ended(self, round_: DrillRound) -> None: ...
 
     async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
-        """Stop the load, and check its writes and the faults; ``skipped``: see `faults_finding`."""
+        """Stop the load, and return the verification of its writes and the check of its faults. ``skipped`` has a
+        sentence for each round whose fault could not be injected."""
 
 
 async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
@@ -103,10 +104,10 @@ class _Rounds:
     def __init__(self, host: DrillHost, plan: DrillPlan) -> None:
         self.done: list[DrillRound] = []
         self.skipped: list[str] = []
-        """Why rounds had no fault."""
+        """A sentence for each round whose fault could not be injected, with the reason."""
         self.halted = False
         self.lost_node_text: str | None = None
-        """A node that went down through no fault of ours and stayed down, in a sentence."""
+        """A sentence about a node that went down without an injected fault and stayed down; None if there is none."""
         self.unrecovered = 0
         """Number of rounds in which writes did not resume within the limit."""
         self._host = host
@@ -172,7 +173,8 @@ class _Rounds:
         return None
 
     async def _writes_resume(self, cycle: FaultCycle) -> bool:
-        """Wait until the cluster accepts writes without the node; False if it does not, or keeps a slowed leader."""
+        """Wait until the cluster accepts writes without the faulted node. Returns False if it does not, or if a leader
+        with impaired links stays the leader."""
         host, plan = self._host, self._plan
 
         def election_has(step: str) -> bool:
@@ -199,7 +201,8 @@ class _Rounds:
         return True
 
     async def _undo(self, cycle: FaultCycle) -> None:
-        """Even after a stop, wait for the fault's command: a restart that overtakes it leaves the node down."""
+        """Undo the fault once its command has finished, even after a stop: a restart that ran first would leave the
+        node down."""
         deadline = self._host.now() + COMMAND_LIMIT_S
         while cycle.needs_undo and not cycle.can_undo and self._host.now() < deadline:
             await self._host.sleep(_CHECK_EVERY_S)

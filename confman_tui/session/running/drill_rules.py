@@ -1,4 +1,4 @@
-"""The rules of the election drill: when the cluster is steady, which rounds count, and the verdict. Pure."""
+"""The rules of the election drill: when the cluster is steady, which rounds count, and the verdict. No I/O."""
 
 from __future__ import annotations
 
@@ -27,11 +27,11 @@ STEADY_SHARE = 0.4
 MAX_UNCERTAINTY_S = 1.0
 """A round is inconclusive if its shortest and longest possible write downtime differ by more than this."""
 MAX_UNCERTAINTY_SHARE = 0.4
-"""The same limit as a share of the write downtime."""
+"""A round is also inconclusive if that difference exceeds this share of its write downtime."""
 ALWAYS_ALLOWED_UNCERTAINTY_S = 0.3
 """Uncertainty up to this is always accepted, because retrying clients pause for this long anyway."""
 WRITES_LAG_S = 0.3
-"""Acknowledgements younger than this may not have been drained yet."""
+"""Writes acknowledged less than this long ago may not have been counted yet."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,13 +47,13 @@ class DrillPlan:
     steady_limit_s: float = 45.0
     """How long to wait for a steady state."""
     down_limit_s: float = 10.0
-    """How long another node may be down during that wait before the drill ends."""
+    """How long a node may be down, while the drill waits for a steady state, before the drill ends."""
     recovery_limit_s: float = 60.0
     """How long to wait for a new leader and an acknowledged write."""
     throughput_limit_s: float = 10.0
     """How long to wait for throughput to recover after writes resume."""
     members: tuple[str, ...] = ()
-    """The members of a rolling restart; empty: each round hits the leader."""
+    """The members to restart in a rolling restart; empty if each round injects its fault into the leader."""
 
 
 def nodes_down(view: ClusterView) -> tuple[NodeView, ...]:

@@ -32,7 +32,7 @@ FAST_POLLING_LEAD_S = 1.0
 """Fast polling starts this many seconds before a fault, so that the fault itself is not delayed."""
 _CHECK_EVERY_S = 0.02
 _GRACE_S = 2.0
-"""How long a step waits for a node that is missing through no fault of ours: one poll may time out by chance."""
+"""How long a step waits for a node that is unresponsive without an injected fault: a poll may time out by chance."""
 
 
 @dataclass(slots=True)
@@ -43,7 +43,7 @@ class _ActiveFault:
     step: FaultStep
     planned_end_s: float
     at_once: bool = False
-    """Whether ``revive`` or the end of the run has cut it short."""
+    """Whether to undo it immediately, because of a ``revive`` step or the end of the run."""
 
     @property
     def undo_at(self) -> float:
@@ -58,6 +58,8 @@ class _ActiveFault:
 
 
 class FaultConductor:
+    """Injects and undoes the faults of one run's schedule at their planned times."""
+
     def __init__(
         self,
         tracker: FaultTracker,
@@ -235,7 +237,7 @@ def nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
 
 
 def peer_of_step(log: FaultLog, step: FaultStep) -> str:
-    """Return the node that the other end of a partition means at present; empty if there is none."""
+    """Return the node that the step's second partition target (such as ``leader``) refers to now; empty if none."""
     return "".join(_partition_ends(log, step)[1:]) if step.peer else ""
 
 

@@ -1,4 +1,5 @@
-"""Session steps for a locustfile: refusing unsupported settings, loading the file, pacing the probe."""
+"""Prepares a run of a user's locustfile: refuses unsupported settings, loads the file, and chooses the interval of the
+probe writes that detect write downtime."""
 
 from __future__ import annotations
 
@@ -16,7 +17,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import DRILL_NAME, Routing
 
 PROBE_S = 0.5
-"""Seconds between probe writes while all is well. More of them would take throughput from the file."""
+"""Seconds between the probe writes that detect write downtime. More would reduce the locustfile's throughput."""
 
 
 def refuse_unsupported(plan: RunPlan, settings: Settings) -> None:

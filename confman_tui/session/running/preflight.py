@@ -28,14 +28,14 @@ from confman_tui.workloads.streams.calls import stream_connections
 from confman_tui.workloads.support import check_workload
 
 _STALLING = frozenset((FaultKind.PAUSE, *LINK_FAULTS))
-"""Faults that make requests hang instead of fail."""
 
 
 async def preflight(
     session: Session, plans: Sequence[RunPlan], *, fault: str | None = None, scheduled: bool = True
 ) -> None:
-    """Check an activity's runs (one plan per repeat) and raise the open-file limit. ``fault``: a drill's kind;
-    ``scheduled``: whether ``--faults`` applies. Raises UsageError for an unsafe or impossible run."""
+    """Check the planned runs (one plan per repeat) and raise the open-file limit. ``fault`` is the kind of fault if
+    this is a drill. ``scheduled`` is whether ``--faults`` applies. Raises UsageError for an unsafe or impossible
+    run."""
     settings, cluster = session.settings, session.cluster
     await session.require_agreement()
     warnings: dict[str, None] = {}
@@ -69,7 +69,8 @@ async def preflight(
 
 
 def _unconfirmed_commands_error(session: Session, schedules: Sequence[Schedule]) -> UsageError:
-    """Return an error that lists each run's commands. Only the first step's leader or follower is known by now."""
+    """Return an error that lists each run's fault commands for confirmation. A target such as ``leader`` is replaced by
+    a node only in the first step, because it may change later."""
     injector, seed = session.cluster.incidents.injector, session.settings.seed
     lines: list[str] = []
 

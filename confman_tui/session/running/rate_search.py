@@ -1,4 +1,5 @@
-"""Chooses the rate of the next trial: double until one fails, bisect, then confirm both ends."""
+"""Chooses the request rate of a capacity search's next trial: doubles it until a trial fails, bisects, then repeats the
+highest passing and the lowest failing rate to confirm them."""
 
 from __future__ import annotations
 
@@ -12,8 +13,8 @@ RESOLUTION = 1.05
 
 
 def next_rate(found: Capacity, start: int, ceiling: int) -> int | None:
-    """Return the next rate, at most ``ceiling`` if it is new; None when the search is complete. Two trials that
-    disagree get a third, so that one hiccup neither lowers nor raises the result."""
+    """Return the next rate to try, or None when the search is complete. A rate that was not tried before is at most
+    ``ceiling``. If two trials at one rate disagree, a third decides, so that one outlier does not change the result."""
     low, failing = found.rps, found.failing
     if found.trials and found.pass_margin(last := found.trials[-1].rate) == 0 and last <= found.safe_rate:
         return last

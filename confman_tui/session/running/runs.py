@@ -35,9 +35,9 @@ NORMAL_POLLING_TIMEOUT_S = 5.0
 """How long a run waits for fast polling to end. Seeding a slow cluster can trigger it, and its polls and probe writes
 then cost a real cluster a quarter of its reads, and more of its writes."""
 _MAX_WRITES_PER_USER_PER_S, _MAX_BYTES_PER_S = 200, 100 * 1024**2
-"""Bounds for estimates, which hardly any cluster exceeds."""
+"""Throughput that hardly any cluster exceeds, used to estimate how much a run will write."""
 WRITE_STREAM_WAIT_S = 0.3
-"""The write stream lags slightly; without this wait after a run, an election near its end would be missed."""
+"""Writes are reported with a short delay; without this wait after a run, an election near its end would be missed."""
 
 
 @dataclass(frozen=True)
@@ -47,21 +47,22 @@ class SeriesStep:
     label: str
     """For example ``step 3 of 4``."""
     stem: str
-    """The step's file names, without the tier."""
+    """The base name of the step's files, without the tier prefix."""
     duration_s: float
     users: int | None = None
-    """None: the scenario's own."""
+    """The number of users; None: the scenario's default."""
     payload_bytes: int | None = None
-    """None: as in the settings."""
+    """The size of written values; None: as in the settings."""
     prepare: Callable[[], Awaitable[None]] | None = None
     """Prepares the data before each of its runs."""
     faults: bool = True
     """Whether ``--faults`` applies to it."""
     rate: float | None = None
     warmup_s: float | None = None
-    """None: as in the settings."""
+    """The length of the warm-up; None: as in the settings."""
     objective: tuple[Threshold, ...] = ()
-    """For a trial of a capacity search: replaces the thresholds of the settings. A trial runs once."""
+    """The thresholds of a capacity search's trial, which replace those of the settings. Such a step is never
+    repeated."""
 
 
 def effective_settings(session: Session) -> Settings:
@@ -75,7 +76,8 @@ def effective_settings(session: Session) -> Settings:
 
 
 def _routing(settings: Settings, scenario: Scenario) -> Routing:
-    """Return the routing. ``--reads`` and ``--writes`` need the polls, so they override a workload's own."""
+    """Return the routing. ``--reads`` and ``--writes`` work only with ``healthy`` routing, so they override the
+    workload's own routing."""
     directed = {settings.reads, settings.writes} - {Reads.ALL, None}
     return Routing(settings.routing or (None if directed else scenario.workload.routing) or Routing.HEALTHY)
 
@@ -244,7 +246,8 @@ async def _with_own_keys(session: Session, plan: RunPlan) -> RunPlan:
 
 
 def planned_writes(plan: RunPlan) -> float:
-    """Estimate a run's max writes from its rate or think time; without either, those before it can be stopped."""
+    """Estimate how many writes a run makes at most, from its rate or think time. If it has neither, estimate the writes
+    that it could make in the time it takes to stop it."""
     pause_s = sum(plan.wait_s) / 2
     rate = plan.rate or (plan.users / pause_s if pause_s else 0.0)
     if not rate:

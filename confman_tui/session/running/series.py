@@ -24,7 +24,8 @@ from confman_tui.settings.volume import Volume
 
 DEFAULT_SWEEP_RUN_S = 5.0
 KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE = 5, 0.01
-"""A step gets a note if the key count is further from its size. The probe and the last run leave fewer keys."""
+"""A sweep step's result gets a note if the actual key count differs from the wanted one by more than both of these: a
+number of keys, and a share of the wanted count. Smaller differences come from leftover probe and run keys."""
 MAX_KEY_COUNT_RATIO = 1.1
 """A cluster with more than this many times the wanted keys can't be measured at that size."""
 
@@ -34,13 +35,15 @@ def _step_label(number: int, total: int, value: str = "") -> str:
 
 
 class TooManyKeysError(UsageError):
-    """The cluster has ``held`` keys (``seeded`` of them seeded), more than every size of the sweep."""
+    """The cluster has more keys than every size of the sweep. ``held`` is their number, of which ``seeded`` are
+    seeded."""
 
     def __init__(self, held: int, seeded: int) -> None:
         super().__init__(
             f"--entries: the cluster holds {held:,} keys already, more than every requested size; name a larger one"
         )
         self.held = held
+        """The number of keys on the cluster."""
         self.seeded = seeded
 
 

@@ -26,7 +26,8 @@ from confman_tui.settings.fault_kinds import ALL_FAULTS, CUT_OFF, REMOVES_NODE
 
 async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) -> Verification:
     """Read the run's acknowledged writes back from every responding node, once lagging nodes have caught up. The result
-    names nodes that are down or cut off. Rejected writes are remembered for `LateCheck`."""
+    names nodes that are down or cut off. Rejected writes are remembered, to check later that they were never
+    applied."""
     cluster, settings, phantoms = session.cluster, session.settings, set[str]()
     log, violations = history.log, Violations()
     status = _CatchUpStatus(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
@@ -72,7 +73,8 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
 
 
 async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, detail: str) -> tuple[UnreadNode, ...]:
-    """Wait as long as a node is worth waiting for, at most ``--wait``; returns the nodes that can't be read."""
+    """Wait up to ``--wait`` for the lagging nodes that can be expected to catch up; returns the nodes that can't be
+    read."""
     monitor, stop, announced = session.cluster.monitor, session.stop_verifying, ""
 
     def over(view: ClusterView) -> bool:
@@ -93,7 +95,7 @@ async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, deta
 
 
 class _CatchUpStatus:
-    """Tells the durability check which nodes lag behind the cluster, and which are worth waiting for."""
+    """Tells the durability check which nodes lag behind the cluster, and which of them can be expected to catch up."""
 
     def __init__(self, cluster: ClusterConnection, wait_s: float, run_began: float) -> None:
         self._monitor = cluster.monitor
@@ -124,7 +126,7 @@ class _CatchUpStatus:
         }
 
     def unreadable(self) -> tuple[UnreadNode, ...]:
-        """Return the nodes that can't be blamed for missing writes: unresponsive, or cut off by this program."""
+        """Return the lagging nodes that the check must skip, because they don't respond or have an injected fault."""
         view = self._monitor.view
         hurt = self._faulted_nodes(view)
         return tuple(

@@ -20,14 +20,15 @@ class SessionResults(Protocol):
     series: tuple[RunSeries, ...]
     drill: DrillEnded | None
     drill_load: ScenarioResult | None
+    """The result of the load that ran during the drill."""
     saver: RunSaver
 
     def store_result(self, result: ScenarioResult) -> None: ...
 
 
 def add_late_phantoms(session: SessionResults, run: ScenarioRun, keys: Sequence[BrokenKey]) -> None:
-    """Add late phantoms to the results and files of the run and of its series or drill. With ``--repeat``, ``run`` is
-    the last run, and its folder gets the phantoms of all."""
+    """Add these late phantoms to the results and files of the run and of its series or drill. With ``--repeat``,
+    ``run`` is the last repeat, and the phantoms of all repeats are saved in its folder."""
     own = result_with_phantoms(run.own_result, keys) if run.own_result is not None else None
     for result in session.results:
         if result.name == run.stem:

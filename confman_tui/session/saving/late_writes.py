@@ -1,4 +1,5 @@
-"""Finds late phantoms: re-reads the runs' rejected writes before their data is removed, and at shutdown."""
+"""Finds late phantoms: writes that the cluster rejected but applied after their run was verified. Re-reads the rejected
+writes before the runs' data is removed, and at shutdown."""
 
 from __future__ import annotations
 

@@ -16,7 +16,7 @@ from confman_tui.settings.fault_kinds import FaultKind
 from confman_tui.settings.fault_schedule import FaultStep, Schedule
 
 BY_SCHEDULE = "schedule"
-"""`Fault.by` of scheduled faults."""
+"""The value of `Fault.by` (who caused the fault) for faults from ``--faults``."""
 
 
 class RunFaults:
@@ -27,7 +27,7 @@ class RunFaults:
         self.began: float | None = None
         """When the run's first users started; None: not yet."""
         self.ended = inf
-        """When a run with a schedule ended."""
+        """When the run ended; infinite until then, and for a run without a fault schedule."""
         self.skipped: list[str] = []
         """A sentence for each fault that was due and never requested."""
         self._injector = injector
@@ -37,6 +37,7 @@ class RunFaults:
 
     @property
     def cycles(self) -> list[FaultCycle]:
+        """The run's faults, each with its progress from injection to the node's recovery."""
         return self._injector.log.cycles[self._first_cycle :]
 
     def note_planned(self, request: Fault, step: FaultStep, planned_s: float) -> None:
@@ -55,7 +56,8 @@ class RunFaults:
         return faults_finding(cycles, self.skipped, elections, self._injector.remedy, self.ended, log.down())
 
     def other_nodes_down(self) -> list[str]:
-        """Return the member names (or URLs) of the nodes that are down and that `finding` does not name."""
+        """Return the member names (or URLs) of the nodes that are down, except those that had recovered from one of
+        this run's faults, which the check of the faults reports."""
         log = self._injector.log
         hit = {cycle.node for cycle in self.cycles if cycle.recovered_at is not None}
         return [log.member_name(node) or node for node in log.down() if node not in hit]

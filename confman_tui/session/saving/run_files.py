@@ -34,9 +34,10 @@ class RunFiles:
         started: float,
         report: Callable[[str], None],
     ) -> None:
-        """Open the files. ``names`` are their stems in the run's folder and in the output folder; they differ for a
-        step of a series, which publishes only its timeline. ``started`` is in seconds since the epoch. ``report`` gets
-        each write error as a sentence, or "" if there is none."""
+        """Open the files. ``names`` holds the files' base name in the run's folder and their base name in the output
+        folder. These differ for a step of a series, of which only the timeline is published. ``started`` is in seconds
+        since the epoch. ``report`` is called with each write error as a sentence, and may be called with "" when there
+        is no error."""
         name, stem = names
         self._report = report
         self._output_dir = settings.output_dir
@@ -54,6 +55,7 @@ class RunFiles:
                 LatencyLog(directory / WRITE_LOG, started) if plan.write_share > 0 else None,
             )
         self.prefix = directory / f"{settings.tier}-{name}"
+        """The path prefix of Locust's CSV files."""
         self._timeline = TimelineWriter(path_of(directory, settings.tier, name, "timeline.csv"), nodes)
         self._timeline_file: Path | None = None
         self._report_write_errors()

@@ -71,14 +71,14 @@ class ScenarioRun:
     own_result: ScenarioResult | None = None
     """The result of this run alone (not of its repeats), once it is saved."""
     is_step: bool
+    """Whether the run is one step of a series."""
     name: str
     """The scenario's name, with its number of users."""
     stem: str
-    """The run's file names, without the tier."""
+    """The base name of the run's files, without the tier prefix."""
     faults: RunFaults
     _reported_errors: set[str]
     _scraped: dict[str, float]
-    """By node: the end of the last scrape that is in the timeline."""
 
     def __init__(
         self,
@@ -96,8 +96,8 @@ class ScenarioRun:
         space: Space | None = None,
         is_trial: bool = False,
     ) -> None:
-        """``stem`` names a series step's files in the output folder. ``space`` is the quota left before the run.
-        ``is_trial`` marks a trial of a capacity search."""
+        """``stem`` is the base name of the files in the output folder if the run is a step of a series. ``space`` is
+        the storage quota left before the run. ``is_trial`` marks a trial of a capacity search."""
         self.plan = plan
         self.entries_before = entries_before
         self.timeline = RunTimeline()
@@ -110,6 +110,7 @@ class ScenarioRun:
         self.stem = stem or self.name
         self.faults = RunFaults(cluster.incidents.injector, schedule)
         self.streams = StreamMonitor(plan, cluster.monitor, cluster.client, emit, clock)
+        """Runs the workload's watchers and leases."""
         self.settings = settings
         self.writer = ResultWriter(settings, cluster.summary, self.report_unwritten)
         self._engine = engine
@@ -250,7 +251,7 @@ class ScenarioRun:
         return new
 
     def report_unwritten(self, trouble: str) -> None:
-        """Report a file that can't be written, at once and only once. Empty: there is no problem."""
+        """Report the message of a failed file write, unless it was reported before. An empty message is ignored."""
         if trouble and trouble not in self._reported_errors:
             self._reported_errors.add(trouble)
             self._emit(NoticeGiven(Level.ERROR, trouble, self._clock(), EXIT_UNWRITTEN))
@@ -288,8 +289,9 @@ class ScenarioRun:
         planned_stop: bool = False,
         interrupted: bool = False,
     ) -> ScenarioResult:
-        """Build the run's result without saving it. ``registry`` is the tier's key file. ``planned_stop``: stopping was
-        the planned end of a run without a duration. ``interrupted``: the program was ended meanwhile."""
+        """Build the run's result without saving it. ``registry`` holds the path of the file that lists the seeded keys,
+        if there is one. ``planned_stop`` means that the run had no duration and was stopped as intended.
+        ``interrupted`` means that the program was ended during the run."""
         assert self.outcome is not None
         aborted = self._thresholds.aborted or self._quota_stop_reason
         outcome = self.outcome

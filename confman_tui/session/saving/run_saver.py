@@ -1,8 +1,7 @@
-"""Saves a session's runs, each in a folder created before it begins. On errors, a run goes on without one.
-
-Each repeat (``--repeat``) has its own folder, since comparisons count runs; ``group`` links them. A series has a
-folder, which is the ``parent`` of its steps' folders. A drill and its load share one.
-"""
+"""Saves a session's runs, each in a folder that is created before the run begins. If that fails, the run goes on
+without a folder. Each repeat (``--repeat``) has its own folder, because comparisons count runs; the ``group`` field of
+their manifests links them. A series has a folder too, which its steps' manifests name as their ``parent``. A drill and
+its load share one folder."""
 
 from __future__ import annotations
 
@@ -54,11 +53,9 @@ class RunSaver:
         self._environment: RunEnvironment | None = None
         self._state = StateEvents()
         self._run: Recording | None = None
-        """The recording of the latest run; None after its end."""
         self._series: Recording | None = None
         self._series_folders: dict[str, RunFolder] = {}
         self._series_group = self._group = ""
-        """The ID of the first of the repeated runs in progress."""
 
     async def collect_environment(self) -> None:
         """Collect facts about the machine and the program before the first run; reads some files."""
@@ -139,7 +136,7 @@ class RunSaver:
         return self.amend_series(ended, settings, ended=at, duration_s=at - folder.manifest.started if folder else None)
 
     def amend_series(self, series: RunSeries, settings: Settings, /, **manifest: Any) -> RunSeries:
-        """Save a series again, after late phantoms were found in one of its steps."""
+        """Save a series, or save it again after its results were corrected; returns it with the names of its files."""
         folder = self._series_folders.get(series.run_id)
         return ResultWriter(settings, self._session.cluster_summary, self._report_error, folder).series(
             series, **manifest

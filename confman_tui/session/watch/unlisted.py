@@ -1,4 +1,4 @@
-"""Requests the liveness of members without an endpoint, on systems whose metrics don't show it."""
+"""Asks the cluster whether members that are missing from ``--nodes`` are alive, where its metrics don't show that."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ class UnlistedMembers:
 
     def __init__(self) -> None:
         self.requests = 0
+        """The number of liveness requests sent so far."""
 
     async def check(self, cluster: ClusterConnection) -> None:
         """Request their liveness once. After a failure the members remain unobserved."""

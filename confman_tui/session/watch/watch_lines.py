@@ -1,6 +1,7 @@
-"""``confman-tui watch --json``: one JSON object per line, with ``at`` and ``event``: ``watching``, then any `FactKind`,
-``election``, ``health``, alarm or ``notice``, then ``ended``. A later election line with the same ``origin`` replaces
-the earlier one."""
+"""Builds the output of ``confman-tui watch --json``: one JSON object per line, with the time in ``at`` and the type in
+``event``. The first line is ``watching`` and the last is ``ended``. Between them come cluster changes (named by
+`FactKind`), ``election``, ``health``, ``alarm``, ``alarm_cleared`` and ``notice``. An ``election`` line replaces any
+earlier one with the same ``origin`` (the election's start time)."""
 
 from __future__ import annotations
 

@@ -39,6 +39,7 @@ class WatchSession(Session):
     def __init__(self, settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False) -> None:
         super().__init__(settings, emit, make_demo, interactive=interactive)
         self.watched = WatchSummary()
+        """A summary of the elections, leaderless time and health observed so far."""
         self._unlisted = UnlistedMembers()
         self._unlisted_task: asyncio.Task[None] | None = None
         self._endpoint: MetricsEndpoint | None = None
@@ -74,12 +75,12 @@ class WatchSession(Session):
 
     @property
     def verdict(self) -> Verdict:
-        """The verdict on the cluster's health and on the thresholds about elections; those for runs don't count."""
+        """The verdict on the cluster's health and on the election thresholds. Thresholds about load are ignored."""
         return verdict_from_reasons((*self._threshold_reasons(), *self._health_reasons()))
 
     def _health_reasons(self) -> Iterator[ExitReason]:
-        """Yield failures for critical alarms and contradictions, and warnings for other problems except past
-        elections."""
+        """Yield failures for critical alarms and for members that contradict each other, and warnings for other
+        problems. Brief leaderless periods that are over, as in a normal election, are ignored."""
         for seen in self.watched.health.seen:
             finding, word = seen.finding, seen.finding.kind.replace("_", " ")
             brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S

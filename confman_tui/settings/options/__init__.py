@@ -50,6 +50,7 @@ class Settings(
 
     @property
     def own_scenarios(self) -> tuple[Scenario, ...]:
+        """The scenarios that the user defined with ``--workload`` and ``--locustfile``."""
         return tuple(filter(None, (self.workload_scenario, *self.locustfile_scenarios)))
 
     def scenario(self, name: str) -> Scenario:

@@ -45,7 +45,7 @@ class CheckOptions:
         values.seconds(0.0, 3600.0, "0 to 1 h", zero=True),
         "0s",
     )
-    """The longest that this check may delay the program's exit; 0: not at all."""
+    """The wait for rejected writes to be applied late, in seconds. It may delay the program's exit this long."""
     check_reads: str | None = _option(
         "--check-reads [off|on|strict]",
         LOAD_COMMANDS,

@@ -200,7 +200,8 @@ class ClusterOptions:
         values.probe(0.01, 10.0, "auto, off (or 0), or 10 ms to 10 s"),
         "auto",
     )
-    """0: no probe writes; None: automatic."""
+    """Seconds without a write after which a small write is sent to measure write downtime; 0: never; None:
+    automatic."""
     no_metrics: bool = _option(
         "--no-metrics",
         POLLING_COMMANDS,

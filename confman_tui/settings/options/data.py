@@ -39,7 +39,7 @@ class DataOptions:
         "1KB",
         listed=True,
     )
-    """In a series, the first step's size."""
+    """The size of a written value in bytes. If several sizes are run in turn, this is the first."""
     payload_steps: tuple[int, ...]
     """Bytes of a value at each step of a series, ascending, at least two; empty: no such series."""
     payload_kind: str = _option(
@@ -60,7 +60,7 @@ class DataOptions:
         many=True,
         listed=True,
     )
-    """Empty: the namespaces that the program seeds."""
+    """The existing namespaces that read-only runs read. If empty, runs use the namespaces that the program seeds."""
     read_only: bool = _option(
         "--read-only",
         BENCH_ONLY | {CAPACITY},

@@ -36,7 +36,7 @@ class DemoOptions:
         POLLING_COMMANDS,
         "start a local demo cluster and use it; with --system etcd, three nodes of real etcd",
     )
-    """True for the command ``demo`` too."""
+    """Whether to start a local demo cluster. The ``demo`` command sets it too."""
     etcd: Path | None = _option(
         "--etcd FILE",
         POLLING_COMMANDS | {DEMO},
@@ -62,7 +62,7 @@ class DemoOptions:
         values.election_timeout,
         "1000-3000",
     )
-    """The range that the nodes really use."""
+    """The shortest and longest election timeout in effect, after etcd's rounding."""
     demo_heartbeat_ms: int = _option(
         "--demo-heartbeat MS",
         POLLING_COMMANDS | {DEMO},
@@ -78,7 +78,7 @@ class DemoOptions:
         "0",
     )
     demo_relay: bool = False
-    """Whether the Raft traffic of the demo's etcd goes through the relay."""
+    """Whether the demo's etcd members talk through a TCP proxy, which can delay or cut their Raft traffic."""
     demo_data: Path | None = _option(
         "--demo-data DIR",
         POLLING_COMMANDS | {DEMO},

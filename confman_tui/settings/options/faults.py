@@ -73,7 +73,7 @@ class FaultOptions:
         values.integer(0, 999_999_999),
         flag_only=True,
     )
-    """Set whenever ``faults`` are random."""
+    """The seed of a random fault schedule. One is generated if the schedule is random and none is given."""
     rounds: int = _option(
         "--rounds N", BENCH_OR_DRILL, "number of rounds in a drill, 1 to 1000", values.integer(1, 1000), "5"
     )

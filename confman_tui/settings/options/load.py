@@ -36,7 +36,8 @@ class RunOptions:
         many=True,
         listed=True,
     )
-    """Unique, in order, and never empty, except for the ``runs`` command, where they are a filter."""
+    """The names of the scenarios to run, unique and in order. For the ``runs`` command they filter saved runs, and may
+    be empty."""
     workload: str | None = _option(
         "--workload FILE",
         BENCH_OR_DRILL | {CAPACITY},
@@ -98,7 +99,7 @@ class RunOptions:
         "mixed runs as --reads)",
         values.choice(tuple(Reads)),
     )
-    """None: `RunPlan.writes_to` decides."""
+    """Which nodes receive writes; None: the default for the system and the scenario."""
     routing: str | None = _option(
         "--routing MODE",
         LOAD_COMMANDS,
@@ -106,7 +107,7 @@ class RunOptions:
         "ignore the checks, as real clients do",
         values.choice(tuple(Routing)),
     )
-    """None: the workload's own, or else `Routing.HEALTHY`."""
+    """How users choose a node; None: as the workload specifies, or else only healthy nodes."""
     keepalive_s: float = _option(
         "--keepalive TIME",
         LOAD_COMMANDS,
@@ -120,7 +121,7 @@ class RunOptions:
         "length of a run, such as 30s, 2m or 1h (default: the scenario's; 5s in a sweep)",
         _parse_run_length,
     )
-    """None: the scenario's duration or, in a series, ``step_s``."""
+    """The length of a run in seconds; None: the scenario's duration or, in a series of runs, ``step_s``."""
     step_s: float = _option(
         "--step TIME",
         BENCH_ONLY | {CAPACITY},

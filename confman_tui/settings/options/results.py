@@ -48,7 +48,7 @@ class ResultOptions:
         values.since,
         flag_only=True,
     )
-    """Seconds since the epoch; None: all."""
+    """List only runs started after this time, in seconds since the epoch; None: all runs."""
     reports: tuple[str, ...] = _option(
         "--report FORMAT",
         LOAD_COMMANDS,

@@ -21,7 +21,7 @@ class TuiOptions:
         "colour theme (default: the last one chosen, else textual-dark)",
         values.choice(THEMES),
     )
-    """None: never chosen."""
+    """The name of the colour theme; None if the user has never chosen one."""
     size: tuple[int, int] = _option(
         "--size COLSxROWS",
         frozenset({EXPORT}),

@@ -52,4 +52,4 @@ class WorkerOptions:
         env_only=True,
         repr=False,
     )
-    """In lower-case hex digits; None: not set."""
+    """The secret shared by master and workers, in lower-case hex digits; None if it is not set."""

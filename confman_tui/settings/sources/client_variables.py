@@ -34,7 +34,8 @@ _SETTING_BY_VARIABLE = {
         "CONSUL_HTTP_TOKEN_FILE": "api-key",
     },
 }
-"""Of two variables for one setting, the later one wins."""
+"""For each system, the setting that each environment variable sets. Of two variables for one setting, the later
+wins."""
 _UNSUPPORTED = {
     "etcd": {
         "ETCDCTL_DISCOVERY_SRV": "list the endpoints in ETCDCTL_ENDPOINTS",
@@ -55,11 +56,10 @@ def variables_set(environ: Mapping[str, str]) -> list[str]:
 
 
 def read(environ: Mapping[str, str], system: str, flags: Mapping[str, Origin] | None = None) -> dict[str, Origin]:
-    """Return the settings from a system's non-empty variables, overridden by ``flags``; always with endpoints.
-
-    ``auto`` means the only system that has variables set. The variables' TLS switch also applies to endpoints in
-    ``flags``. Raise UsageError if none are set, both systems' are, or one can't be used.
-    """
+    """Return the settings from a system's non-empty environment variables, overridden by ``flags``. The result always
+    has endpoints. If ``system`` is ``auto``, use the only system whose variables are set. A variable that turns TLS on
+    also applies to endpoints in ``flags``. Raise UsageError if no variable is set, if those of both systems are, or if
+    one can't be used."""
     system, flags = _choose_system(environ, system), flags or {}
     for name, instead in _UNSUPPORTED[system].items():
         if environ.get(name, "") not in ("", "default"):
@@ -101,7 +101,8 @@ def read(environ: Mapping[str, str], system: str, flags: Mapping[str, Origin] | 
 
 
 def _with_scheme(addresses: str, system: str, *, tls: bool) -> str:
-    """Complete addresses as the system's client does. Consul's takes a bare host, and keeps TLS despite http://."""
+    """Add URL schemes as the system's own client does. Consul's accepts a host without a port, and with ``tls`` it
+    replaces http:// by https://."""
     if system != "consul":
         return values.with_scheme(addresses, tls=tls)
     scheme = "https://" if tls else "http://"

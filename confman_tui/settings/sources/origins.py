@@ -18,7 +18,8 @@ class Rank(IntEnum):
     FILE = 2
     ENVIRONMENT = 3
     CHOSEN = 4
-    """The variables that ``--from-env`` reads."""
+    """The value comes from an ``etcdctl`` or ``consul`` environment variable, which the user chose with
+    ``--from-env``."""
     FLAG = 5
 
 
@@ -37,7 +38,7 @@ class Draft:
 
     command: str
     values: dict[str, Any]
-    """By field name of `Settings`, whereas `origins` is by setting name."""
+    """The parsed values, keyed by field name of `Settings`. In contrast, `origins` is keyed by flag name."""
     origins: dict[str, Origin]
 
     def rank(self, name: str) -> Rank:
@@ -54,7 +55,7 @@ class Draft:
         return f"{origin.where}: {name}" if origin.rank is Rank.FILE else origin.where
 
     def use_default(self, name: str, rank: Rank, why: str) -> None:
-        """Replace the value with the default, because of a setting of this rank."""
+        """Reset a setting to its default, and record ``rank`` and ``why`` as the origin of that value."""
         setting = BY_NAME[name]
         self.values[setting.field] = None if setting.default is None else setting.parse(setting.default)
         self.origins[name] = Origin(rank, why, None)

@@ -25,9 +25,11 @@ _MAX_FILE_BYTES = 1024 * 1024
 @dataclass(frozen=True, slots=True)
 class FileSettings:
     texts: Mapping[str, str] = field(default_factory=dict)
-    """The values by setting, as a flag would have them."""
+    """Each setting's value by name, as the text that would be typed after its flag."""
     keys: Mapping[str, str] = field(default_factory=dict)
+    """The TUI's key bindings: comma-separated keys by action."""
     contexts: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    """The settings of each named cluster (``[contexts.NAME]``), in the form of `texts`."""
 
 
 def read(path: Path) -> FileSettings:
@@ -71,7 +73,8 @@ def _contexts(path: Path, tables: object) -> dict[str, dict[str, str]]:
 
 
 def read_toml(path: Path, what: str, example: str) -> dict[str, object] | None:
-    """Read a TOML file; None if it is missing. A UsageError calls the file ``what`` and shows ``example``."""
+    """Read a TOML file, or return None if it is missing. Error messages use ``what`` for the kind of file, and
+    ``example`` as a sample of a valid line."""
     try:
         return _parse_toml(path, read_text(path, what), what, example)
     except (FileNotFoundError, NotADirectoryError):

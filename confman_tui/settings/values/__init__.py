@@ -1,5 +1,5 @@
-"""Parsers of sizes, times, counts and names, for flags, environment, settings file and dialogs. Each raises ValueError
-with the end of a sentence ("must be …"), before which the caller puts the setting's name."""
+"""Parsers of sizes, times, counts and names, for flags, environment, settings file and dialogs. On bad input each
+raises ValueError with a message ("must be …") that the caller appends to the setting's name."""
 
 from confman_tui.settings.values.input_text import closest, quote_input, replace_lookalikes, tidy
 from confman_tui.settings.values.locations import (

@@ -109,7 +109,7 @@ def host_port(host: str, port: int) -> str:
 
 
 def election_timeout(value: str) -> tuple[int, int]:
-    """Parse a range of milliseconds such as ``150-300``; a single time means up to twice that time."""
+    """Parse a range of milliseconds such as ``150-300``. A single time T means the range from T to twice T."""
     low, dash, high = tidy(value).partition("-")
     min_s, max_s = 0.05, 60.0
     time = seconds(min_s, max_s, "", bare="ms")

@@ -160,7 +160,8 @@ def ascending(parse: Callable[[str], int], example: str) -> Callable[[str], tupl
 
 
 def rates(text: str) -> tuple[float, ...]:
-    """Parse one rate or a series. A single comma is decimal (``2,5``) unless the steps are plausible (``50,100``)."""
+    """Parse one rate or a list of rates. A single comma is a decimal comma (``2,5``) unless both numbers are plausible
+    as ascending rates (``50,100``)."""
     typed = tidy(text)
     if pair := re.fullmatch(r"(?a)([1-9]\d{0,5}),([1-9]\d{2,5}|[1-9]0)", typed):
         if not int(pair[1]) < int(pair[2]) <= 10 * int(pair[1]) and len(pair[2]) <= 3:

@@ -108,6 +108,7 @@ class Verify:
 
     mode: Literal["all", "sample", "off"]
     sample: int = 0
+    """How many writes are read back if the mode is ``sample``."""
 
     def __str__(self) -> str:
         return f"sample:{self.sample}" if self.mode == "sample" else self.mode

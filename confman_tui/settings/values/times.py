@@ -60,7 +60,8 @@ def seconds(
 
 
 def probe(low: float, high: float, allowed: str) -> Callable[[str], float | None]:
-    """Return the parser of ``--probe``: ``auto`` (None), ``off`` (0), or a duration, by default in ms."""
+    """Return the parser of ``--probe``, the interval of the writes that measure write downtime. It accepts ``auto``
+    (None), ``off`` (0), or a duration, by default in ms."""
     parse_time = seconds(low, high, allowed, bare="ms", zero=True)
 
     def parse(text: str) -> float | None:

@@ -12,7 +12,7 @@ from confman_tui.systems.interface import Request
 _T = TypeVar("_T")
 
 MALFORMED = (ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError)
-"""What parsing raises for a response that is not the expected one."""
+"""The exceptions that parsing may raise for an unexpected response."""
 
 
 class Response(NamedTuple):
@@ -44,11 +44,11 @@ class GrantedLease(NamedTuple):
     """An etcd lease or a Consul session."""
 
     id: str
-    """As the system's own tools print it."""
+    """The lease's ID as the system's own tools print it."""
     ttl_s: int
-    """What the grant promised; 0 if an earlier, indeterminate attempt had created it."""
+    """The granted time to live; 0 if an earlier attempt with an unknown outcome had already created the lease."""
     owner: tuple[str, int] | None = None
-    """Name and creation index of a session's catalog node; None if the token can't read it."""
+    """The name and creation index of the Consul catalog node that owns the session; None if it can't be read."""
 
 
 class LeaseState(IntEnum):
@@ -57,9 +57,9 @@ class LeaseState(IntEnum):
     ALIVE = 1
     GONE = 2
     NODE_REMOVED = 3
-    """Gone with its catalog node, as Consul documents."""
+    """Consul ended the session because its node was removed from the catalog, which is documented behaviour."""
     GONE_UNEXPLAINED = 4
-    """Gone, and it is unknown whether its node was removed."""
+    """The session no longer exists, and it is unknown whether its node was removed from the catalog."""
 
 
 class Streams(Protocol):
@@ -68,7 +68,7 @@ class Streams(Protocol):
     every_event: bool
     """Whether a watch is a stream of all changes. Otherwise each request returns only the newest value."""
     limits_connections: bool
-    """Whether requests that hang at a node can lock out other clients."""
+    """Whether a node limits connections per client address, so that hanging requests can lock out other clients."""
     max_watchers: int
     ttl_s: int
     ttl_range_s: tuple[int, int]
@@ -76,7 +76,8 @@ class Streams(Protocol):
     def put(self, key: str, number: int) -> Call[int]:
         """Set a key, and return the revision of that write."""
 
-    def watch(self, key: str, after: int, consistency: str) -> Request: ...
+    def watch(self, key: str, after: int, consistency: str) -> Request:
+        """Build a request that watches a key for changes after the revision ``after``."""
 
     def changes(self, response: Response) -> Changes:
         """Parse one message of a watch. Raises one of `MALFORMED`."""

@@ -16,8 +16,6 @@ from confman_tui.tui.screens.tier import TierDialog
 
 
 class DialogActions(BaseApp):
-    """The app's actions that open a dialog."""
-
     def action_tier(self) -> None:
         config = self.state.config
         present = config.tier if config is not None else ""

@@ -49,6 +49,7 @@ class FaultActions(BaseApp):
         self.push_screen(dialog, lambda link: self._inject_fault(FaultKind.PARTITION, *link) if link else None)
 
     def action_revive(self) -> None:
+        """Undo all injected faults: restart, resume or reconnect the nodes."""
         self.session.revive()
 
     def action_drill(self) -> None:

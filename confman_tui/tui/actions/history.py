@@ -11,8 +11,6 @@ from confman_tui.tui.run_history import replaying
 
 
 class HistoryActions(BaseApp):
-    """The app's actions for saved runs."""
-
     def action_history(self) -> None:
         if self.screen is not self.dashboard:
             return

@@ -83,8 +83,8 @@ class QuitActions(BaseApp):
         self.draw()
 
     def watch_leaving(self) -> None:
-        """Quit now if the shutdown time limit is over. Cleanup that makes progress extends it, except after a
-        signal."""
+        """Quit now if the shutdown time limit is over. Cleanup progress restarts the limit, unless a signal caused the
+        quit."""
         if self.closing_since is None:
             return
         now = self.options.clock()

@@ -17,12 +17,10 @@ from confman_tui.tui.screens.forms import SweepDialog
 from confman_tui.tui.state import updates
 
 RATE_STEP = 1.1
-"""Factor of one step of the rate: a step up and a step down give the same rate again."""
+"""The factor by which one key press raises the target request rate, or divides it to lower it."""
 
 
 class RunActions(BaseApp):
-    """The app's actions for load, seeded data and the cluster connection."""
-
     _last_search: CapacityChoice | None = None
 
     def action_run(self, *names: str) -> None:
@@ -99,6 +97,7 @@ class RunActions(BaseApp):
         self.push_screen(ConfirmDialog("seed this much data?", facts, "", "seed it"), on_answer)
 
     def action_put_back(self) -> None:
+        """Reset the cluster's data to the seeded keys."""
         self.session.reset_data()
 
     def action_choose_run(self) -> None:
@@ -109,6 +108,7 @@ class RunActions(BaseApp):
         self.push_screen(ChoiceDialog("run", "", tuple(choices)), self._run_chosen)
 
     def action_leftovers(self) -> None:
+        """Remove the data that an earlier run did not clean up."""
         self.session.remove_leftovers()
 
     def action_retry(self) -> None:

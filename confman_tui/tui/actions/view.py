@@ -91,6 +91,7 @@ class ViewActions(BaseApp):
         self.copy(chosen.plain, chosen.plain)
 
     def action_picture(self) -> None:
+        """Save a screenshot as an SVG file in the output directory."""
         stamp = datetime.fromtimestamp(self.options.clock()).strftime("%Y%m%d-%H%M%S")
         target = self.options.output_dir / f"screen-{stamp}.svg"
         try:

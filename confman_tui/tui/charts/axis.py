@@ -24,8 +24,6 @@ OVERTIME_S = 5.0
 
 @dataclass(frozen=True, slots=True)
 class TimeAxis:
-    """A period of time, drawn from left to right."""
-
     start: float
     end: float
     now: float
@@ -56,8 +54,6 @@ def whole_run_axis(start: float, end: float, now: float, *, live: bool = False) 
 
 @dataclass(frozen=True, slots=True)
 class CurrentRun:
-    """The run in progress."""
-
     name: str
     start: float
     planned_s: float | None
@@ -210,6 +206,7 @@ class TimeWindow:
 
     @property
     def fitted(self) -> bool:
+        """Whether the window is sized to show one finished run from start to end."""
         return self._fitted is not None
 
     def fit(self, name: str, start: float, end: float) -> None:

@@ -14,7 +14,7 @@ _SGR = re.compile(r"\x1b\[([0-9;]*)m")
 _BAND_GLYPH = "▒"
 """Differs from the block that fills an area, so that a band is recognizable without colour."""
 _FIRST_STYLE_COLOR = 16
-"""plotext carries style numbers as entries of the 256-colour palette, starting here; lower ones are theme colours."""
+"""The first 256-colour palette index that stands for a style number; plotext treats lower ones as theme colours."""
 
 
 def draw(spec: GraphSpec) -> Rows:

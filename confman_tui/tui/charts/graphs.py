@@ -190,7 +190,8 @@ class ThroughputPlot(TimePlot):
 
 
 class LatencyPlot(TimePlot):
-    """Latency of successful requests in milliseconds on a logarithmic axis; each point the worst of its seconds."""
+    """Latency of successful requests in ms on a logarithmic axis. A point that covers several seconds shows the
+    worst."""
 
     all_percentiles = False
 

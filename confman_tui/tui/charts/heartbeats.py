@@ -19,7 +19,7 @@ _MIN_MS = 5.0
 
 
 class HeartbeatPlot(TimePlot):
-    """The slowest heartbeat round and WAL fsync per scrape (a bucket's bound, or a p99), in ms on a log axis."""
+    """Plots the slowest heartbeat and WAL fsync of each metrics scrape, in ms on a logarithmic axis."""
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
         found = {

@@ -34,6 +34,7 @@ class Lanes:
 
     scale: LinearScale = field(default_factory=LinearScale)
     writes: bool = True
+    """Whether the lane of acknowledged writes is drawn."""
     _view: object = None
 
     def reset_scale(self) -> None:
@@ -146,7 +147,7 @@ def _state_role(state: NodeState, term: int | None) -> str:
 
 
 def _outage_cells(grid: Grid, outage: Outage) -> tuple[int, int]:
-    """Return (first, one past the last) of the cells that an outage covers by half; at least one cell."""
+    """Return (first, one past the last) of the cells that are at least half inside the outage; at least one cell."""
     first = math.floor((outage.start - grid.start) / grid.cell_s + 0.5)
     after = max(math.floor((outage.end - grid.start) / grid.cell_s + 0.5), first + 1)
     return max(first, 0), min(after, grid.cells)

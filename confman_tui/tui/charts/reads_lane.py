@@ -10,7 +10,7 @@ FRESH_GLYPH, STALE_GLYPH, REFUSED_GLYPH = "▁", "▓", "×"
 
 
 def reads_lane(grid: Grid, reads: ReadStore) -> tuple[list[str], list[str]]:
-    """Return the lane's cells and their colour roles. Stale outweighs fresh; refused means no node responded."""
+    """Return each cell's glyph and colour role. A cell shows stale if any read was, and refused only if all were."""
     cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
     stale: list[int] = []
     for cell, seen in enumerate(reads.per_cell(grid.start, grid.cell_s, grid.cells)):

@@ -24,8 +24,6 @@ RESPONSE_TIMEOUT_S = 30.0
 
 @dataclass(slots=True)
 class _Request:
-    """One graph to be drawn, for one widget."""
-
     key: str
     spec: GraphSpec
     on_drawn: OnDrawn
@@ -44,6 +42,7 @@ class _Batch:
     """Drawn graphs that are buffered until all of them have arrived."""
 
     then: Callable[[], None]
+    """Called after the graphs have been delivered."""
     timer: asyncio.TimerHandle
     drawn: list[tuple[_Request, Rows]] = field(default_factory=list)
 
@@ -208,7 +207,7 @@ class ChartRenderer:
             self._watchdog = self._loop.call_later(RESPONSE_TIMEOUT_S, self._on_child_lost)
 
     def _on_child_lost(self) -> None:
-        """Resend the requests in progress to a new child, except requests that have already killed two."""
+        """Resend the requests in progress to a new child, except those during which two children have died."""
         self._drop_child()
         for number in sorted(self._sent):
             request = self._sent[number]

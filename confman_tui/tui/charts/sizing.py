@@ -20,7 +20,8 @@ _HEAVY_LINE_ROLES = ("p50", "p99", "after", "good", *map(member_role, range(5)))
 
 
 def spec_of(graph: Graph, width: int, height: int) -> GraphSpec:
-    """Return the graph's spec at this size. x is in its own unit if the axis starts at 0, else from 0 to 1."""
+    """Return the graph's spec at this size. x values keep their unit if the axis starts at 0, else are scaled to
+    0–1."""
     x, rows = graph.x, max(height - 2, 1)
     spec = GraphSpec(width, height, x.high if x.low == 0 else 1.0, 0.0, 1.0)
     fit_axis(spec, graph.y)

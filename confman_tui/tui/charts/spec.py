@@ -18,11 +18,13 @@ class Layer(msgspec.Struct, array_like=True):
     kind: LayerKind
     """``area``: filled; ``line``: connected; ``points``: a glyph each; ``columns``: a bar per pair of points."""
     role: str
+    """The name under which the widget looks up the series' colour, such as ``p99``."""
     runs: list[tuple[list[float], list[float]]]
     """(xs, ys) of each stretch without a gap; x in seconds from the axis' start, y in the axis' unit."""
     glyph: str = ""
     """The character of each point; if empty, Braille dots or, for areas and heavy lines, half blocks."""
     heavy: bool = False
+    """Whether to draw with thick half blocks instead of Braille dots."""
 
 
 class MarkSpec(msgspec.Struct, array_like=True):
@@ -47,7 +49,7 @@ class Band(msgspec.Struct, array_like=True):
 
 
 def band_cells(start: float, end: float, x_end: float, columns: int) -> tuple[int, int]:
-    """Return (first, one past the last) column of a band. The width ignores the position, so it can't flicker."""
+    """Return (first, one past the last) column of a band. Its width does not change as it scrolls, to avoid flicker."""
     per_cell = x_end / columns
     first = math.floor(start / per_cell + 1e-6)
     after = first + max(round((end - start) / per_cell), 1)
@@ -90,26 +92,20 @@ class GraphSpec(msgspec.Struct):
 
 
 Rows = list[list[str | int]]
-"""For each line of cells: text and style number, in turn."""
+"""A drawn graph: each row is a list that alternates between a piece of text and its style number."""
 
 
 class DrawGraph(msgspec.Struct, frozen=True):
-    """A request to the renderer."""
-
     id: int
     graph: msgspec.Raw
     """A `GraphSpec`, encoded separately, so that an unreadable spec gets a `GraphNotDrawn` response."""
 
 
 class GraphDrawn(msgspec.Struct, frozen=True, tag=True):
-    """The renderer's response with a drawn graph."""
-
     id: int
     rows: Rows
 
 
 class GraphNotDrawn(msgspec.Struct, frozen=True, tag=True):
-    """The renderer's response for a graph that it could not draw."""
-
     id: int
     error: str

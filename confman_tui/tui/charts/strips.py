@@ -10,7 +10,7 @@ from textual.geometry import Region
 from textual.strip import Strip
 
 Row = Sequence[str | int]
-"""Text and style number in turn; each character is one cell wide."""
+"""A list that alternates between a piece of text and its style number; each character is one cell wide."""
 
 _MAX_JOINED_GAP = 6
 """Unchanged cells that are written anyway, because moving over them costs as many bytes."""

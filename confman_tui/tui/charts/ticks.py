@@ -19,7 +19,7 @@ def linear_top(highest: float, max_steps: int) -> tuple[float, float]:
 
 
 def headroom(rows: int) -> float:
-    """Return the factor by which an axis is extended, so that marks have the top row to themselves."""
+    """Return the factor by which a y axis is extended, so that the top row stays free for labels."""
     return rows / (rows - 1) if rows >= 6 else 1.0
 
 

@@ -22,7 +22,9 @@ class Vital:
 
     title: str
     values: Callable[[ClusterHealth], Mapping[str, float | None]]
+    """Returns the value by member name; a cluster-wide value has the empty name."""
     reported: Callable[[ClusterHealth], bool]
+    """Returns whether the cluster reports this metric at all."""
     empty_text: str = "no data in this period"
     min_top: float = 1.0
     """The axis reaches at least this value, so that noise stays flat."""

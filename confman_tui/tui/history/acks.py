@@ -15,6 +15,7 @@ class AckStore:
     MAX_SLOTTED_SECONDS = 900
     MAX_SECONDS = 7_200
     MAX_TENS = 8_640
+    """The maximum number of ten-second counts that are kept: one day."""
 
     def __init__(self) -> None:
         self._slots: dict[int, array[int]] = {}

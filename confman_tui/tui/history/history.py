@@ -29,18 +29,17 @@ class _PollLatencies:
     worst_by_second: deque[tuple[int, float | None]]
     second: int = 0
     worst: float | None = None
+    """The slowest poll so far in the current `second`, in seconds."""
     unanswered: bool = False
 
 
 class History:
-    """The data behind the timeline and the graphs."""
-
     def __init__(self) -> None:
         self.nodes: tuple[str, ...] = ()
         self.first: float | None = None
         """The time of the earliest data."""
         self.account = RunTimeline()
-        """Roles, faults, elections and outages, as tables and reports show them."""
+        """The run's node roles, faults, elections and write downtime over time."""
         self._samples = SampleStore()
         self._acks = AckStore()
         self.reads = ReadStore()

@@ -10,13 +10,11 @@ from confman_tui.results.model import Outage
 from confman_tui.results.seconds_bucket import SecondsBucket
 
 WARMUP = "warm-up"
-"""The name of a scenario's span during its warm-up, when metrics do not count yet."""
+"""The name under which a warm-up period is recorded in place of its scenario's name."""
 
 
 @dataclass(frozen=True, slots=True)
 class ScenarioSpan:
-    """When a scenario ran."""
-
     name: str
     start: float
     end: float | None
@@ -33,6 +31,7 @@ class Moment:
     acks_per_s: float
     """Acknowledged writes in the second around the moment."""
     bucket: SecondsBucket | None
+    """The request metrics of the period that contains the moment."""
     outage: Outage | None
     faults: tuple[Fault, ...]
     """The faults within half a second of the moment."""

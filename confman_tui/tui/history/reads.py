@@ -1,4 +1,4 @@
-"""Results of the read check (``--check-reads``) over time, with bounded memory like `acks`."""
+"""Results of the read check (``--check-reads``) over time. Old counts are merged, so memory is bounded."""
 
 from __future__ import annotations
 
@@ -23,8 +23,6 @@ class ReadCounts:
 
 
 class ReadStore:
-    """Fresh, stale and refused reads over time."""
-
     def __init__(self) -> None:
         self.has_reads = False
         self._stores = tuple(AckStore() for _ in range(3))
@@ -55,4 +53,5 @@ class ReadStore:
         return [one for one in self._stale if start <= one.at < end]
 
     def oldest(self, start: float, end: float) -> StaleRead | None:
+        """Return the stale read in this period that returned the most outdated value."""
         return max(self.stale(start, end), key=lambda stale: stale.age_s or 0.0, default=None)

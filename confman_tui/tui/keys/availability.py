@@ -34,9 +34,11 @@ class KeyContext:
     frozen: bool = False
     has_hidden_graph: bool = False
     table_is_a_page: bool = False
+    """Whether the screen is so small that the scenario table and graphs take turns."""
     graphs_shown: bool = True
     log_shown: bool = True
     live: bool = True
+    """Whether the view follows the present instead of being scrolled back or frozen."""
     quitting: bool = False
     selected: Row | None = None
 

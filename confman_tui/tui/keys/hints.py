@@ -38,6 +38,7 @@ class KeyHint:
     key: str
     label: str
     rank: int
+    """When the key bar is too narrow, the entry with the highest rank is dropped first."""
     action: str
     tooltip: str
 

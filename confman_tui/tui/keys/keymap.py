@@ -18,8 +18,8 @@ _KEY_NAMES = {key.value for key in Keys} | set(KEY_NAME_REPLACEMENTS.values()) |
 
 
 def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
-    """Return the keymap, with defaults that the user reassigned emptied (a default may be newer than the settings).
-    Raises `UsageError` for an unknown action or key, or one key for two actions."""
+    """Validate the keymap and return it. An action whose default key the user gave to another action is left without a
+    key. Raises `UsageError` for an unknown action or key, or one key for two actions."""
     for action, keys in keymap.items():
         if action not in BY_ID:
             known = ", ".join(sorted(BY_ID))

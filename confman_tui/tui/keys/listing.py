@@ -1,4 +1,4 @@
-"""The text of ``--help-keys``: every action that the settings file may give another key. Without Textual."""
+"""Builds the text of ``--help-keys``, which lists the actions that can be rebound. Does not import Textual."""
 
 from __future__ import annotations
 

@@ -156,7 +156,7 @@ LIVE = KeyTable(ACTIONS, GROUPS)
 
 
 def with_locustfiles(files: Iterable[Scenario], keymap: Mapping[str, str]) -> KeyTable:
-    """Return the dashboard's keys, and one for each locustfile that the settings file has not given away."""
+    """Return the dashboard's key table plus an action per locustfile, which gets no key if the keymap uses that key."""
     taken = {key.strip() for keys in keymap.values() for key in keys.split(",")}
     own = [replace(_run_action(one), key="" if one.key in taken else one.key, label=one.name) for one in files]
     return KeyTable((*own, *ACTIONS), GROUPS)

@@ -59,8 +59,8 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
     def __init__(
         self, recording: RecordedEvents, options: UiOptions, *, real: Clock = now, lag: LagMeter | None = None
     ) -> None:
-        """Read the whole recording, which takes a second per hour. Raises `UsageError` for a bad keymap. The replay
-        advances by the clock ``real``, not ``options.clock``. ``lag`` defaults to the recorded lag."""
+        """Read the whole recording, which takes a second per recorded hour. Raises `UsageError` for a bad keymap. The
+        replay advances by the clock ``real``, not ``options.clock``. ``lag`` defaults to the recorded lag."""
         self.clock = ReplayClock(recording.start, recording.end, real)
         self.recording = recording
         self.source = ReplaySession(recording, self.clock)

@@ -57,8 +57,6 @@ class Bookmark:
 
 
 class Keyframes:
-    """The keyframes of a recording."""
-
     def __init__(self, recording: RecordedEvents, initial_state: Callable[[], UiState]) -> None:
         """Apply the whole recording once. An event that raises an error is left out from then on."""
         self._recording = recording

@@ -16,8 +16,6 @@ from confman_tui.tui.history.history import History
 
 @dataclass(frozen=True, slots=True)
 class GraphData:
-    """The data of a saved run's timeline and graphs."""
-
     history: History = field(default_factory=History)
     span: tuple[float, float] | None = None
     """(start, end) of the run, its warm-up included; None if unknown."""

@@ -42,6 +42,7 @@ class HistoryCallbacks:
 
     toast: Callable[[str, SeverityLevel], None]
     why_unreadable: Callable[[], str | None]
+    """Returns why saved runs must not be read now, or None if they may be."""
     replay: Callable[[StoredRun], None]
 
 

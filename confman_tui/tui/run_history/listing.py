@@ -42,16 +42,16 @@ _WARNING_VERDICTS = ("generator-bound", "not judged")
 
 @dataclass(frozen=True, slots=True)
 class RunRow:
-    """One saved run in the table."""
-
     id: str
     manifest: Manifest | None
     """None if the run's folder is damaged."""
     damage: str = ""
+    """Why the run's folder can't be read; empty if it can."""
     in_progress: bool = False
     steps: int = 0
     """For a series, the number of steps that the row expands into."""
     is_open: bool = False
+    """Whether this series is expanded to show its steps."""
     series: Manifest | None = None
     """For a step, the expanded series that it belongs to."""
 
@@ -114,6 +114,7 @@ class RunColumn:
     sort_key: Callable[[RunRow], float | str]
     """Returns a row's sort value: `_NO_VALUE` or an empty string if that is unknown."""
     left: bool = False
+    """Whether the text is left-aligned."""
     ascending: bool = False
 
 

@@ -16,20 +16,19 @@ from confman_tui.tui.run_history.listing import RunRow
 
 @dataclass(frozen=True, slots=True)
 class SavedRunList:
-    """The table rows of all saved runs."""
-
     rows: tuple[RunRow, ...]
     problems: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
 class ComparedRuns:
-    """The comparison of two sides, with the data of its graphs."""
+    """The comparison of old and new runs (each with its repeats), and the data of its graphs."""
 
     comparison: RunComparison
     old: tuple[OpenedRun, ...]
     new: tuple[OpenedRun, ...]
     chosen: tuple[StoredRun, StoredRun]
+    """The two runs that the user selected, without their repeats."""
 
 
 def list_runs(store: RunStore) -> SavedRunList:
@@ -55,8 +54,8 @@ def load_run(stored: StoredRun) -> OpenedRun:
 
 
 def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
-    """Compare two runs, comparable or not, with their repeats (same label or ``--repeat``). Raises `UsageError` for
-    drill against scenario, the same run twice or no results, and `ResultsError` for damaged files."""
+    """Compare two runs and their repeats (same label or ``--repeat``), even if their settings differ. Raises
+    `UsageError` for a drill against a scenario, the same run twice or no results; `ResultsError` for damaged files."""
     before, after = _with_repeats(store, old, new), _with_repeats(store, new, old)
     comparison = compare_runs(before, after, anyway=True)
     earlier, later = (tuple(load_run(run) for run in side) for side in (before, after))

@@ -92,6 +92,7 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         self.saved_run, self.run_actions = run, actions
         self._window = TimeWindow()
         self.course: GraphData | None = None
+        """The data of the timeline and the graphs; None until it has been loaded."""
         self._stop = Stop()
         self._timeline = ClusterTimeline(self._window, writes=manifest.kind != "watch", id="kept-timeline")
         self._graphs = (
@@ -195,8 +196,6 @@ class OpenedWatch(OpenedScenario):
 
 
 class OpenedDrill(RoundsDialog, OpenedDialog):
-    """The dialog of a saved drill."""
-
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
         assert run.drill is not None
         state = initial_state_of(run)
@@ -206,8 +205,6 @@ class OpenedDrill(RoundsDialog, OpenedDialog):
 
 
 class OpenedSeries(SeriesDialog, OpenedDialog):
-    """The dialog of a saved series or sweep."""
-
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
         assert run.series is not None
         state = initial_state_of(run)

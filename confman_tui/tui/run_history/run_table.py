@@ -71,7 +71,8 @@ class RunTable(DataTable[Text]):
         *,
         follow_far: bool = False,
     ) -> None:
-        """Show these rows, with the cursor on the run ``keep`` if in the first chunk or ``follow_far`` is set."""
+        """Show these rows, with the cursor on the run whose ID is ``keep``. If that run is beyond the first
+        `CHUNK_ROWS` rows, the cursor moves there only with ``follow_far``."""
         self._all_rows, self._marked, self._order = rows, marked, order
         self._lay_out(keep, follow_far=follow_far)
 

@@ -20,8 +20,6 @@ from confman_tui.tui.screens.forms import AskDialog
 
 
 class CapacityChoice(NamedTuple):
-    """The parameters of a capacity search."""
-
     scenario: str
     thresholds: tuple[str, ...]
     step_s: float
@@ -35,7 +33,8 @@ class CapacityDialog(AskDialog[CapacityChoice]):
     YES = "start the search"
 
     def __init__(self, scenarios: Sequence[Scenario], last: CapacityChoice, flag_rate: float | None = None) -> None:
-        """Prefill the form from ``last``. ``flag_rate`` is ``--max-rate``; a ``--workload`` ends ``scenarios``."""
+        """Prefill the form from ``last``. ``flag_rate`` is ``--max-rate``. A ``--workload`` must be last in
+        ``scenarios``."""
         super().__init__()
         self._scenarios = scenarios
         self._last = last

@@ -1,4 +1,4 @@
-"""The yes-or-no dialog. Escape and a hasty enter mean no."""
+"""The yes-or-no dialog. No is the default, so Escape or Enter alone declines."""
 
 from __future__ import annotations
 

@@ -165,7 +165,8 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     @property
     def _page(self) -> tuple[TimeGraph, ...]:
-        """The page to show. Pages change with size and metrics, so the user's choice is found by its last graph."""
+        """The page of graphs to show: the one that contains the last graph of the user's chosen page, else the
+        first."""
         pages, wanted = self._graph_pages, self._chosen_page
         if wanted is None:
             return pages[0]
@@ -286,7 +287,8 @@ class Dashboard(ScreenUnderDialogs[None]):
             graph.set_class(wanted.framed or self._read_only, "framed")
 
     def show(self, frame: Frame, live: Frame, key_hints: tuple[KeyHint, ...]) -> None:
-        """Pass ``frame`` to every visible text pane. While the view is frozen, only the header shows ``live``."""
+        """Pass ``frame`` to the visible text panes. The header and offline panel get ``live``, which is never
+        frozen."""
         nodes, away = live.history.nodes, offline.is_offline(frame.state)
         drills, run_is_over = frame.state.drill_row.started is not None, frame.state.last is not None
         wanted, reads, metrics = (

@@ -52,7 +52,7 @@ class DetailsDialog(ResultDialog):
                 yield Container(Container(id="graphs"), Static(id="rest", markup=False), id="right")
 
     def compose_above_metrics(self) -> ComposeResult:
-        """Yield nothing for a run of this session, whose graphs are on the dashboard."""
+        """Yield extra widgets above the metrics. None by default; a saved run's dialog adds its graphs here."""
         yield from ()
 
     def content_version(self) -> object:

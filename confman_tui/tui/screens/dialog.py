@@ -60,9 +60,11 @@ class Dialog(ModalScreen[Result]):
 
     @property
     def border_keys(self) -> str:
+        """The key hints that are shown in the dialog's lower border."""
         app = cast(DialogHost, self.app)
         return f"↑ ↓ scroll · {app.shown_key('copy')} copy · {app.shown_key('picture')} screenshot · esc close"
 
     @property
     def look(self) -> ThemeStyles:
+        """The text styles of the current theme."""
         return ThemeStyles(self.app.current_theme.dark)

@@ -23,8 +23,6 @@ MAX_INDENTED_ROWS = 8
 
 
 class EventsDialog(Dialog[None]):
-    """Lists the events. It updates only while scrolled to the top, where new events appear."""
-
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("q,enter", "dismiss_dialog", "Close", show=False),
         Binding("l", "next_topic", "Filter", show=False, id="filter"),

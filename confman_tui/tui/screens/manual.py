@@ -18,7 +18,7 @@ from confman_tui.tui.screens.choice import ChoiceDialog
 from confman_tui.tui.textual_hacks import CrashKeepingApp, ScreenUnderDialogs
 
 SECTIONS_WIDTH = 140
-"""From this terminal width on, the list of sections is shown at first."""
+"""In a terminal at least this wide, the table of contents is shown when the manual opens."""
 _TABLE = re.compile(r"^\| (?:flag|field|column) \|.*\n\|-.*\n((?:\|.*\n)+)", re.MULTILINE)
 
 

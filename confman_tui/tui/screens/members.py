@@ -19,8 +19,6 @@ _COMPARE_HINT = "h compares data hashes (etcd; not during a run). Each member re
 
 
 class MembersDialog(ResultDialog):
-    """Shows the health headline, the member table, and each finding with advice."""
-
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("m", "dismiss_dialog", "Close", show=False, id="members"),
         Binding("h", "compare_data", "Compare data hashes", show=False),

@@ -1,4 +1,4 @@
-"""The base of dialogs that show a result: its tables and graphs, which are those of the reports."""
+"""The base of dialogs that show a run's result, with the same tables and graphs as its report."""
 
 from __future__ import annotations
 

@@ -28,8 +28,6 @@ MAX_ROUND_GRAPHS = 10
 
 
 class RoundsDialog(ResultDialog):
-    """Shows a drill's rounds and verdict, updating while the drill runs."""
-
     BINDINGS: ClassVar[list[BindingType]] = [Binding("v", "dismiss_dialog", "Close", show=False, id="rounds")]
 
     def __init__(self, state: UiState, renderer: ChartRenderer) -> None:

@@ -1,4 +1,4 @@
-"""The dialog that chooses the tier to seed."""
+"""The dialog that chooses the tier: how many namespaces and keys are written to the cluster before a run."""
 
 from __future__ import annotations
 
@@ -8,8 +8,6 @@ from confman_tui.tui.screens.choice import ChoiceDialog
 
 
 class TierDialog(ChoiceDialog[str]):
-    """Offers the tiers, and returns the chosen tier's name."""
-
     def __init__(self, present: str) -> None:
         names = list(TIERS)
         super().__init__(

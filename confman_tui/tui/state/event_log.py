@@ -36,18 +36,18 @@ MAX_LINES = 2_000
 
 @dataclass(frozen=True, slots=True)
 class LogLine(EventLine):
-    """One line of the log, safe to show."""
-
     election: Election | None = None
     ongoing: bool = False
+    """Whether `election` is still in progress."""
     step_of: str | None = None
-    """If an election's card also shows this line: the lost node's base URL, or empty for any node. Else None."""
+    """Set if the line is a step that an election's summary card also shows: the base URL of the lost node, or an empty
+    string if the step is not about one node. None for all other lines."""
     fact: FactObserved | None = None
     """The source event of a line about a node, to reword the line once the member's name is known."""
 
     @property
     def shown_at(self) -> int:
-        """The time in hundredths of a second, as it is shown: events of the same moment keep their order."""
+        """The time in hundredths of a second, the precision that is displayed. Lines are sorted by it."""
         return round(self.at * 1000) // 10
 
     @property
@@ -98,7 +98,8 @@ class EventLog:
         return clone
 
     def newest_first(self, topic: Topic | None) -> tuple[LogLine, ...]:
-        """Return a topic's lines (problems include all warnings) or, for None, all but the steps that a card shows."""
+        """Return a topic's lines; the problems topic includes all warnings. With None, return all lines except election
+        steps that the election's summary card already shows."""
         if topic is None:
             return tuple(reversed(self._without_election_steps()))
         problems = topic is Topic.PROBLEMS
@@ -163,7 +164,7 @@ def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool
 
 
 def describe(event: Event, names: Mapping[str, str], known: Collection[float], now: float) -> LogLine | None:
-    """Return the event's log line, if any. ``known`` has the origins of the elections that are already logged."""
+    """Return the event's log line, if any. ``known`` holds the start times of the elections that are already logged."""
     if isinstance(event, ElectionMeasured):
         return election_line(event.election, names)
     line = event_text.line_of(event, lambda node: name_of(node, names), known, now)

@@ -10,8 +10,6 @@ from confman_tui.tui.state.ui_state import UiState
 
 @dataclass(frozen=True, slots=True)
 class ReplayPosition:
-    """How far a replay has come, and how fast it plays."""
-
     position_s: float
     length_s: float
     speed: float
@@ -30,5 +28,6 @@ class Frame:
     """Events that have arrived since the view was frozen; None while it is live."""
     screen_lag_s: float = 0.0
     closing_since: float | None = None
+    """When quitting began; None until then."""
     replay: ReplayPosition | None = None
     """None for a live session."""

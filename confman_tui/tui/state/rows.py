@@ -23,8 +23,6 @@ LIVE_HISTOGRAM_S = 15
 
 
 class RowStatus(StrEnum):
-    """The state of a scenario in this session."""
-
     NEVER = "never"
     QUEUED = "queued"
     RUNNING = "running"
@@ -34,8 +32,6 @@ class RowStatus(StrEnum):
 
 @dataclass(slots=True)
 class Row:
-    """One scenario's row."""
-
     scenario: Scenario
     status: RowStatus = RowStatus.NEVER
     started: ScenarioStarted | None = None
@@ -43,8 +39,10 @@ class Row:
     generator: GeneratorSample | None = None
     requests: int = 0
     failed: Counter[Cause] = field(default_factory=Counter)
+    """The number of failed requests so far, by cause."""
     error_texts: Counter[str] = field(default_factory=Counter)
     per_node: Counter[str] = field(default_factory=Counter)
+    """The number of requests so far, by node."""
     max_us: int | None = None
     recent_latencies: deque[LatencyBuckets] = field(default_factory=lambda: deque(maxlen=LIVE_HISTOGRAM_S))
     result: ScenarioResult | None = None
@@ -53,7 +51,7 @@ class Row:
     """Open loop: the target requests per second, now or at the last run's end. None: closed loop."""
     thresholds: tuple[ThresholdResult, ...] = ()
     limit: GeneratorBound | None = None
-    """Why the generator is or was the limit of the present or last run."""
+    """Why the load generator was the bottleneck of the current or last run; None if it was not."""
 
     def start(self, event: ScenarioStarted) -> None:
         self.status = RowStatus.RUNNING

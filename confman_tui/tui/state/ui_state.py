@@ -66,15 +66,16 @@ class UiState:
     """The present run's target rate in requests per second; None: closed loop, or no run."""
     queue: list[str] = field(default_factory=list)
     deferred: RunDeferred | None = None
+    """A requested run that waits until the session is idle."""
     sample: SecondSample | None = None
     generator: GeneratorSample | None = None
     limit: GeneratorBound | None = None
     """Since when and why the load generator limits the run; None if it doesn't."""
     open_downtime: WriteWindow | None = None
     last_ack: float | None = None
-    """Start of the last slot with an acknowledged write."""
+    """The start time of the latest 50 ms interval in which a write was acknowledged."""
     ack_slots: list[tuple[float, int]] = field(default_factory=list)
-    """Acknowledged writes in the slots of the last two seconds."""
+    """(start time, acknowledged writes) of each 50 ms interval in the last two seconds."""
     last_ack_event_at: float = 0.0
     last_fault: dict[str, Fault] = field(default_factory=dict)
     crashed_nodes: dict[str, NoticeGiven] = field(default_factory=dict)
@@ -86,17 +87,19 @@ class UiState:
     drill_ended: DrillEnded | None = None
     """The last drill's verdict; None while one runs."""
     ended: dict[str, ScenarioResult | DrillEnded | RunSeries] = field(default_factory=dict)
+    """The latest result of each scenario, drill and series, by name."""
     batch: Batch = field(default_factory=Batch)
     last: ScenarioResult | None = None
     """The last run's result, until something new runs."""
     thresholds: tuple[ThresholdResult, ...] = ()
     series: RunSeries | None = None
     leftovers: tuple[str, ...] = ()
+    """The namespaces that an earlier run did not clean up."""
     log: EventLog = field(default_factory=EventLog)
     cluster_found: bool = False
     exit_reasons: ExitReasons = field(default_factory=ExitReasons)
     events: int = 0
-    """The number of events so far, without gauges: shows how far a frozen view lags behind."""
+    """The number of events so far, periodic status updates excluded. Tells how far a frozen view is behind."""
 
     @property
     def exit_code(self) -> int:
@@ -118,6 +121,7 @@ class UiState:
 
     @property
     def steady(self) -> bool:
+        """Whether a scenario is running with a leader and without write downtime."""
         leads = self.view is not None and self.view.leader is not None
         return self.phase is Phase.RUNNING and leads and self.open_downtime is None
 
@@ -149,6 +153,7 @@ class UiState:
 
     @property
     def last_span(self) -> tuple[float, float] | None:
+        """The last run's (start, end) times, warm-up included."""
         if self.last is None:
             return None
         row = self.row(self.last.catalogue_name)

@@ -78,7 +78,7 @@ def _unmark_queued(state: UiState, names: Sequence[str]) -> None:
 
 
 def apply(state: UiState, event: Event, now: float) -> bool:
-    """Apply ``event`` to ``state``; return True if it should be drawn at once, False for a gauge."""
+    """Apply ``event`` to ``state``. Return True if it needs an immediate redraw, False for a routine update."""
     match event:
         case ClusterChanged(news) | ElectionMeasured(news) if state.watched is not None:
             state.watched.take(news)

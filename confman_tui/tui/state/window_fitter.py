@@ -10,14 +10,13 @@ from confman_tui.tui.state.ui_state import UiState
 
 
 class WindowFitter:
-    """Fits a time window to each run."""
-
     def __init__(self, window: TimeWindow) -> None:
         self._window = window
         self.last_fitted: ScenarioResult | None = None
 
     def apply(self, event: Event, state: UiState) -> None:
-        """Adjust the window once ``state`` has the event. A fault or a lost leader after a run makes it live again."""
+        """Adjust the window for an event already applied to ``state``. After a run, a fault or lost leader makes the
+        window follow the clock again."""
         if isinstance(event, ScenarioStarted):
             planned_s = event.duration_s and event.warmup_s + event.duration_s
             self._window.current_run = CurrentRun(event.name, event.at, planned_s)

@@ -1,4 +1,5 @@
-"""Encodes styled text with escape codes only at style changes: Rich's 40 bytes per run lag on slow links."""
+"""Encodes styled text, with escape codes only where the style changes. Rich writes 40 bytes for every segment, which is
+slow over remote connections."""
 
 from __future__ import annotations
 

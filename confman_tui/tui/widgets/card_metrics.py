@@ -10,7 +10,7 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import Part, clean, fit, line
 
 DURATIONS_WINDOW_S = 4.0
-"""Durations are from the latest scrape and from scrapes that ended up to this long before it."""
+"""Heartbeat and fsync times are taken from the metrics scrapes of this many seconds up to the latest one."""
 COUNTS_WINDOW_S = 60.0
 STALE_S = 15.0
 """After this long without a successful scrape nothing is shown."""

@@ -55,8 +55,6 @@ def sparkline(values: Sequence[float | None], width: int, ceiling: float | None 
 
 
 class NodeCard(Lines):
-    """The card of one node."""
-
     def __init__(self, node: str, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self.node = node
@@ -204,7 +202,7 @@ def _status_parts(frame: Frame, view: NodeView, look: ThemeStyles) -> list[Part]
 
 
 def _health_parts(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
-    """Return alarms, replication lag and database size, where reported. Parts with a finding are dropped last."""
+    """Return alarms, replication lag and database size, where reported. In a narrow card, problems are dropped last."""
     health = frame.state.health
     if health is None or (member := health.member(node)) is None:
         return []

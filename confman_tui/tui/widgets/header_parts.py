@@ -23,7 +23,7 @@ TUI_LAG_LIMIT_S = 0.1
 FRESH_S = 1.0
 """Writes count as succeeding if the last acknowledgement is younger than this."""
 _FRESH_WITHOUT_LEADER_S = 0.1
-"""Replaces `FRESH_S` while no leader is known."""
+"""While no leader is known, writes count as waiting once the last acknowledgement is older than this."""
 
 _PHASE_LABELS = {
     Phase.STARTING: "starting the demo cluster",
@@ -238,7 +238,7 @@ def _run_progress(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
 
 
 def generator(frame: Frame, look: ThemeStyles) -> list[Part]:
-    """Return the load generator's state: busy after one second over a limit, the bottleneck after longer."""
+    """Return the load generator's status: ok, busy (overloaded in the last second), or the run's bottleneck."""
     sample: SecondSample | None = frame.state.sample
     limit = frame.state.limit
     if limit is not None:

@@ -23,8 +23,6 @@ class KeyBar(Lines):
 
     @dataclass
     class Pressed(Message):
-        """An entry was clicked."""
-
         action: str
 
     def __init__(self, *, id: str | None = None) -> None:

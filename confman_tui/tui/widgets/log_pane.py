@@ -219,7 +219,8 @@ def lines_of(
 def entry_lines(
     entry: LogLine, width: int, look: ThemeStyles, room: int = 0, max_rows: int = _MAX_ROWS, now: float | None = None
 ) -> list[Content]:
-    """Wrap an entry to ``max_rows`` or, if ``room`` is set, in full, with less indent beyond ``room`` rows."""
+    """Wrap an entry to ``max_rows`` rows. If ``room`` is set, show all of it, with less indent if it needs more than
+    ``room`` rows."""
     clock = numbers.log_time(entry.at, entry.at if now is None else now, 2 if width >= 34 else 0)
     indent = len(clock) + 3
     texts = wrap(entry.text, width - indent, _UNLIMITED_ROWS if room else max_rows) or [""]

@@ -1,4 +1,4 @@
-"""The running row, which replaces the scenario table in a small terminal."""
+"""Two lines with the current or last run's metrics, which replace the scenario table in a small terminal."""
 
 from __future__ import annotations
 

@@ -33,6 +33,7 @@ class ScenarioColumn:
     width: int
     rank: int
     left: bool = False
+    """Whether the text is left-aligned."""
 
 
 COLUMNS = (
@@ -51,9 +52,9 @@ COLUMNS = (
     ScenarioColumn("lost", 4, 11),
 )
 OPEN_LOOP_COLUMNS = {"keys": ScenarioColumn("rate", 7, 2), "p99": ScenarioColumn("uncorr", 6, 3)}
-"""Added once a run had a rate, each after the column of its key: the target rate and the uncorrected p99."""
+"""Columns for fixed-rate runs (target rate, uncorrected p99), by the title of the column that they follow."""
 CHANGE_COLUMN = {"req/s": ScenarioColumn("change", 8, 3)}
-"""Added after the column of its key once a run could be compared with an earlier run."""
+"""The column of the throughput change since an earlier run, by the title of the column that it follows."""
 _KEY_WIDTH = 3
 CURSOR = "›"
 

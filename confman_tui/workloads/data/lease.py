@@ -1,9 +1,7 @@
-"""Reserves a tier of a cluster for one program: two at once would delete each other's data.
-
-Two mechanisms are combined, because neither is enough alone. A file lock on this machine always ends with its process.
-A claim on the cluster is visible from other machines: an entry in the namespace ``bench-{tier}-owner``, one per
-program, so that of two that start at the same moment at least the later one sees the other.
-"""
+"""Reserves a tier (a benchmark data set of a given size) on a cluster for one program: two at once would delete each
+other's data. Two mechanisms are combined, because neither is enough alone. A file lock on this machine always ends with
+its process. A claim on the cluster is visible from other machines: an entry in the namespace ``bench-{tier}-owner``,
+one per program, so that of two that start at the same moment at least the later one sees the other."""
 
 from __future__ import annotations
 
@@ -31,7 +29,8 @@ from confman_tui.core.processes import started_at
 from confman_tui.settings.tiers import case_collisions, owner_namespace
 
 _START_TIME_TOLERANCE_S: Final = 2.0
-"""Process start times have a resolution of 10 ms, and the wall clock may be adjusted."""
+"""Start times this close count as the same process: they have a resolution of 10 ms, and the wall clock may be
+adjusted."""
 _RELEASE_RETRY_FOR_S: Final = 3.0
 _RELEASE_TIMEOUT_S: Final = 5.0
 """How long to wait for a leader that accepts the request and never responds."""

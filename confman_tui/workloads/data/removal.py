@@ -34,6 +34,8 @@ _SETTLE_S = 0.2
 
 @dataclass(frozen=True, slots=True)
 class UsedTier:
+    """A tier (one of the benchmark's data sets) that another running program has claimed."""
+
     tier: str
     owner: Owner
     namespaces: tuple[str, ...]
@@ -46,7 +48,7 @@ class Survey:
     others: str
     """Other programs' data as text, such as ``3 namespaces`` or ``12,345 keys``; empty if none is visible."""
     free: tuple[str, ...]
-    """This program's namespaces without a known user, sorted by name."""
+    """The benchmark's namespaces that no other program is known to use, sorted by name."""
     used: tuple[UsedTier, ...]
     """Tiers in use by others. Namespaces of tiers claimed from another machine may also be in ``free``."""
     other_keys: int | None = None

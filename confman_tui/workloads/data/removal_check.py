@@ -16,7 +16,8 @@ _RETRY_S = 0.1
 
 
 async def removal_text(client: ClusterClient, view: ClusterView, namespaces: Collection[str]) -> str:
-    """Return ``removed`` if every member confirms the removal, or else say which members do."""
+    """Return ``removed`` if every member confirms the removal. Otherwise list the members on which the namespaces are
+    removed, still present and not checked."""
     membership = view.membership
     members = [(member.name, member.endpoint) for member in membership.members]
     # In a split brain, an endpoint of the other half is in no member list.
@@ -33,7 +34,7 @@ async def removal_text(client: ClusterClient, view: ClusterView, namespaces: Col
 async def _is_gone(
     client: ClusterClient, view: ClusterView, node: str | None, namespaces: Collection[str]
 ) -> bool | None:
-    """Return whether a node has applied the deletion within a moment; None if its data can't be read."""
+    """Return whether a node has applied the deletion within `CHECK_WITHIN_S`; None if its data can't be read."""
     gone = None
     has_own_copy = node == view.leader or not client.system.facts.is_plugin  # a plug-in's followers may forward reads
     if node is not None and node in view.responding and has_own_copy:

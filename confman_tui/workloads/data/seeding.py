@@ -23,7 +23,8 @@ from confman_tui.workloads.keyspace import KeySpace
 SMALL_REQUEST_CONCURRENCY = 64
 """A leader replicates waiting requests together, so many small requests are sent at once."""
 _MAX_SMALL_REQUEST_BYTES = 16 * 1024
-"""Counts a request's values. Many larger requests at once would delay the leader's heartbeats."""
+"""A request is small if its values total at most this size. Many larger requests at once would delay the leader's
+heartbeats."""
 _MAX_SINGLE_DELETES = 2
 _STOP_GRACE_S = 0.4
 """How long restoring a namespace may continue after a stop."""
@@ -64,7 +65,8 @@ async def fill(
     progress: Progress,
     stop: asyncio.Event,
 ) -> tuple[Key, ...]:
-    """Write ``count`` more keys like `seed`, spread evenly over the namespaces. Raises ValueError for one not ours."""
+    """Seed ``count`` more keys, spread evenly over the namespaces, and return those written. Raises ValueError for a
+    namespace that is not the benchmark's."""
     if not all(is_ours(name) for name in namespaces):
         raise ValueError("not this program's namespaces")
     requests = LeaderRequests(leader_of, stop)
@@ -156,13 +158,11 @@ async def reset_to_seeded(
     progress: Progress,
     stop: asyncio.Event,
 ) -> None:
-    """Restore the seeded state of these namespaces, so that each scenario finds the same data.
-
-    The cheaper way is used: deleting the extra keys, or deleting the namespace and seeding it again. Values are
-    computed from their keys (Confman's lists omit large ones). A stop waits for the current namespace, so that none
-    lacks its keys. Raises ValueError for a namespace that is not ours, and ClusterError if writes fail, other writes
-    keep coming, or a stop interrupted a namespace.
-    """
+    """Restore the seeded state of these namespaces, so that each scenario finds the same data. The cheaper way is used:
+    deleting the extra keys, or deleting the namespace and seeding it again. Values are computed from their keys,
+    because Confman's lists omit large ones. After ``stop`` is set, the current namespace gets a short time to finish,
+    so that it does not lack keys. Raises ValueError for a namespace that is not ours, and ClusterError if writes fail,
+    other writes keep coming, or a stop interrupted a namespace."""
     others = [name for name in namespaces if not is_ours(name)]
     if others:
         raise ValueError(f"not this program's namespaces: {', '.join(others)}")

@@ -17,7 +17,7 @@ from confman_tui.settings.values import format_size
 from confman_tui.systems.vitals import Vitals
 
 USABLE_SHARE = 0.95
-"""The rest of the quota is for other clients, and for deleting our keys."""
+"""The share of the quota that the benchmark may fill. The rest is for other clients, and for deleting our keys."""
 DEFAULT_QUOTA = 2 * 1024**3
 """etcd's default, assumed for nodes that report their size but not their quota."""
 QUERY_TIMEOUT_S = 5.0
@@ -36,7 +36,7 @@ class Space:
     reclaimable: int = 0
     """Bytes of the file that are not in use. They count against the quota until it is defragmented."""
     assumed: bool = False
-    """Whether no node reported its quota."""
+    """Whether no node reported its quota, so that `DEFAULT_QUOTA` or no limit is assumed."""
     read_on: frozenset[str] = field(default=frozenset(), compare=False)
     """The endpoints whose quota was read."""
 

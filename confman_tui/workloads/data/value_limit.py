@@ -13,7 +13,7 @@ from confman_tui.systems.interface import Meaning, Outcome
 
 _ALWAYS_FITS_BYTES = 2048
 _TRIAL_KEY = "size-trial".ljust(40, "-")
-"""No shorter than the keys of a run."""
+"""The key in the request that tests a value's size. It is padded to be at least as long as any key of a run."""
 
 
 async def check_value_size(client: ClusterClient, node: str | None, size: int, *, cas: bool = False) -> None:

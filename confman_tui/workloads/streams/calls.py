@@ -1,4 +1,4 @@
-"""Sends the calls of `confman_tui.systems.streams` to the members that are up."""
+"""Sends the requests of watchers and lease holders to the cluster's members that are up."""
 
 from __future__ import annotations
 
@@ -38,7 +38,8 @@ async def sleep_unless(seconds: float, unless: asyncio.Event) -> None:
 
 
 async def send_call(client: ClusterClient, node: str, call: Call[_T], limit: int = bounds.MB) -> _T:
-    """Send a call's requests to one node. Raises ClusterError."""
+    """Run a call, a generator that yields requests and receives their responses, against one node, and return its
+    result. ``limit`` is the size limit of a response in bytes. Raises ClusterError."""
     try:
         request = next(call)
         while True:
@@ -88,10 +89,12 @@ class Caller:
         against its connection limit for as long as it hangs, so they get one at a time."""
 
     def member(self, turn: int) -> str:
+        """Return the member at position ``turn`` of a round robin over `members`."""
         return self.members[turn % len(self.members)]
 
     async def attempt(self, turn: int, call: Call[_T], timeout_s: float) -> Attempt[_T]:
-        """Try a call once. The wait for a free connection is not part of its time."""
+        """Try a call once on a member chosen by round robin. The wait for a free connection is not counted in the
+        attempt's duration."""
         async with self._request_slots:
             return await self.attempt_now(await self._wait_for_member(turn, timeout_s), call, timeout_s)
 

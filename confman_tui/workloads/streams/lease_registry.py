@@ -1,4 +1,5 @@
-"""A key that names a run's leases before they are granted, so that cleanup finds exactly those, even after a crash."""
+"""Stores the range of a run's lease IDs in a key before the leases are granted, so that cleanup finds exactly those
+leases, even after a crash."""
 
 from __future__ import annotations
 
@@ -11,12 +12,13 @@ from confman_tui.systems.streams import STREAMS
 from confman_tui.workloads.streams.calls import CONNECTIONS, send_call
 
 KEY = "leases"
-"""The registry's key, in the first namespace of the run's tier."""
+"""The name of the key that holds the range. It is in the first of the run's namespaces."""
 MAX_SERIALS = 999_999
 
 
 async def register(client: ClusterClient, node: str, namespace: str, run: int, serials: int) -> None:
-    """Note that this run may grant leases with serial numbers below ``serials``. Raises ClusterError."""
+    """Record that the run with the ID ``run`` may grant leases with serial numbers below ``serials``. Raises
+    ClusterError."""
     await client.put_entry(node, namespace, KEY, f"{run:016x}+{serials}")
 
 

@@ -14,12 +14,13 @@ from confman_tui.workloads.streams import lease_registry
 from confman_tui.workloads.streams.calls import RETRY_S, Caller, sleep_unless
 
 MAX_RENEWALS_PER_S = 300
-"""All renewals come from one process, which needs headroom to catch up after an election."""
+"""The limit on renewals per second. All come from one process, which needs headroom to catch up after an election."""
 MIN_RENEWALS_PER_TTL = 3
 """As in etcd's own client."""
 _USUAL_RENEWALS_PER_S = 100
 _RENEW_TIMEOUT_S = 1.0
-"""A follower holds a renewal for a silent leader for 7 s, so the holder must give up and try again."""
+"""The timeout of a renewal is short, because a follower whose leader is unresponsive would keep the request waiting for
+7 s."""
 _WRITE_TIMEOUT_S = 3.0
 
 

@@ -19,7 +19,8 @@ from confman_tui.systems.streams.interface import MALFORMED, Call, Changes, Resp
 from confman_tui.workloads.streams.calls import RETRY_S, Caller, sleep_unless
 
 WRITERS = 24
-"""Enough to keep the rate while writes hang at a failed leader, so that they don't lengthen the measured silence."""
+"""The number of concurrent writers. It is enough to keep the write rate while some hang at a failed leader, which would
+otherwise lengthen the measured time without events."""
 _PUT_TIMEOUT_S = 1.0
 _FIRST_AND_LAST_PUT_TIMEOUT_S = 5.0
 _CATCH_UP_TIMEOUT_S = 3.0
@@ -30,7 +31,8 @@ _OPENS_PER_S = 200
 
 
 def writes_per_s(watchers: int) -> float:
-    """Return the rate of the watched writes. It falls with many watchers, so that events don't drown the workload."""
+    """Return the rate of writes to the watched key. It falls as the number of watchers rises, so that their events
+    don't outweigh the main workload."""
     return min(20.0, max(1.0, 200 / watchers))
 
 
@@ -38,6 +40,7 @@ def writes_per_s(watchers: int) -> float:
 class _Watcher:
     number: int
     home: str
+    """The member that this watcher is assigned to, and returns to after an error."""
     last_revision: int
     node: str = ""
     deadline: asyncio.Timeout | None = None
@@ -48,14 +51,15 @@ class Watchers:
     """Runs the watchers, which like real clients stay with a silent member, and resume elsewhere after an error."""
 
     def __init__(self, caller: Caller, client: ClusterClient, key: str, watchers: int, consistency: str) -> None:
-        """``client`` holds the watches. For blocking queries it needs a connection each and a timeout of a minute."""
+        """``client`` is used only for the watches. With blocking queries (Consul), it needs one connection per watcher
+        and a timeout of a minute."""
         self._caller, self._client, self._key = caller, client, key
         self._count, self._consistency = watchers, consistency
         self._writer_count = 4 if caller.system.limits_connections else WRITERS
         self._sent_at = array("d", [0.0])
-        """When each number was sent."""
+        """When each number was written to the key, indexed by that number."""
         self._first_timed = 0
-        """Lower numbers were written before the watches were open."""
+        """The first number whose event latency is measured; lower ones were written before the watches were open."""
         self._watchers: list[_Watcher] = []
         self._writers: list[asyncio.Task[None]] = []
         self._finishing = asyncio.Event()

@@ -60,6 +60,7 @@ class Intake:
             )
 
     def expel(self, worker: WorkerRecord, why: str) -> None:
+        """Drop a worker that sent an invalid message, and keep it from joining again."""
         self._expelled_connections.add(worker.id)
         reported = len(self._expelled_connections) <= _MAX_REPORTED_WORKERS
         self._master.drop_worker(

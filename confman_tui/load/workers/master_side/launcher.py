@@ -34,7 +34,7 @@ class LocalWorker:
     process: ChildProcess
     log: Path
     ticket: str = field(repr=False)
-    """Random; identifies this process to the master when it joins."""
+    """A random secret that identifies this process to the master when it joins."""
 
     @property
     def pid(self) -> int:

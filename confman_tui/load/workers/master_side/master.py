@@ -62,6 +62,7 @@ class Master:
         host, port = plan.bind
         token = plan.token or worker_token.generated_token()
         self.intake = Intake(self)
+        """Admits workers and filters their messages."""
         self.runner: Any = locust_master.start_master_runner(self.environment, host, port, token, self.intake)
         self.environment.runner = self.runner
         everywhere = host in ("*", "0.0.0.0", "::")
@@ -193,17 +194,20 @@ class Master:
             self.run.on_lost(worker)
 
     def trouble(self, worker: WorkerRecord, sentence: str) -> None:
-        """Report a problem with a worker, and mark the metrics of the run that it takes part in as invalid."""
+        """Report a problem with a worker. If the worker takes part in the current run, mark that run's metrics as
+        invalid."""
         if self.run is not None and worker.in_run:
             self.run.on_trouble(sentence)
             sentence += "; the run continues with less load than requested"
         self.report(sentence)
 
     def report(self, sentence: str) -> None:
+        """Pass a message about a problem to ``on_trouble``, unless the master is closed."""
         if not self._closed:
             self._on_trouble(sentence)
 
     def local_worker_by_ticket(self, ticket: str) -> LocalWorker | None:
+        """Return the not yet joined local worker that was given this secret, or None."""
         joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
         return next(
             (

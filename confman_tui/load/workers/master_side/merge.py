@@ -29,6 +29,7 @@ class SecondsMerger:
         self._unmerged: list[tuple[int, str, SecondCounts]] = []
 
     def join(self, worker: str) -> None:
+        """Expect a report from this worker for every second."""
         self._last_number_by_worker.setdefault(worker, 0)
 
     def leave(self, worker: str) -> None:
@@ -44,6 +45,7 @@ class SecondsMerger:
 
     @property
     def pending(self) -> int:
+        """The number of requests in the reports that have not been merged yet."""
         return sum(second.requests for _number, _worker, second in self._unmerged)
 
     def pop_complete(self, at: float) -> list[SecondCounts]:
@@ -83,7 +85,8 @@ class SecondsMerger:
 
 
 def _keep_latest_gauges(parts: list[tuple[int, str, SecondCounts]]) -> None:
-    """Zero the gauges in all but each worker's latest part, so that merging does not add them twice."""
+    """Set the `_GAUGES` fields to zero in all but each worker's latest report, so that merging does not add them
+    twice."""
     latest: dict[str, int] = {}
     for number, worker, _second in parts:
         latest[worker] = max(latest.get(worker, 0), number)

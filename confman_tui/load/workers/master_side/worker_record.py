@@ -1,4 +1,5 @@
-"""The master's record of each worker, and the interfaces between the master, its intake and a run."""
+"""The master's record of each worker, and the interfaces between the master, its filter for incoming messages, and a
+run."""
 
 from __future__ import annotations
 
@@ -12,7 +13,8 @@ from confman_tui.load.workers.protocol.messages import FromMaster, Pulse, RunMes
 
 _MESSAGE_BURST = 5_000
 _MESSAGES_PER_S = 500
-"""Limit per worker, which sends some sixty a second; but messages queue up while this program is paused."""
+"""The limit for one worker, which normally sends some sixty a second. It is generous because messages queue up while
+this program is paused."""
 
 
 @dataclass
@@ -22,14 +24,19 @@ class WorkerRecord:
     id: str
     name: str
     local: LocalWorker | None
+    """The worker's process if the master started it; None for a remote worker."""
     last_message_at: float
     joined_at: float
     message_count: int = 0
     in_run: bool = False
     prepared: bool = False
+    """Whether the worker has confirmed that it is ready to begin the current run."""
     late: bool = False
+    """Whether the worker was reported as silent for too long during the current run."""
     drained: WorkerDrained | None = None
+    """The worker's report that its last request has ended; None until then."""
     pulse: Pulse | None = None
+    """The worker's latest status report, with its users and requests in flight."""
 
     @property
     def is_flooding(self) -> bool:
@@ -51,7 +58,7 @@ class RunListener(Protocol):
 
 
 class MasterInterface(Protocol):
-    """The part of `Master` that `Intake` uses."""
+    """The part of the master that `Intake`, the filter for incoming messages, uses."""
 
     plan: WorkerPlan
     runner: Any

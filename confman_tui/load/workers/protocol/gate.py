@@ -29,7 +29,8 @@ from confman_tui.load.workers.protocol.listeners import private_socket_pair
 
 HANDSHAKE_TIMEOUT_S = 5.0
 MAX_BUFFERED_BYTES = 2 * MAX_WORKER_MESSAGE_BYTES
-"""The limit per connection. As empty parts, this many bytes take 9 MB of memory."""
+"""The limit per connection. In the worst case, a message of empty parts, this many bytes take 9 MB of memory in
+libzmq."""
 MAX_HANDSHAKE_BYTES = 4096
 """The limit until the peer has proved that it has the token; an honest worker sends some 900 bytes until then."""
 ENDLESS_MESSAGE_TEXT = f"a message that goes on after {MAX_BUFFERED_BYTES >> 10} KB"
@@ -37,11 +38,12 @@ CHUNK_BYTES = 1 << 16
 _SIGNATURE_BYTES = 10
 """The length of the signature that a ZMTP connection begins with (rfc.zeromq.org/spec/23); its first byte is 0xFF."""
 _BYTES_BEFORE_READY = 64 + 170
-"""Bytes of the master's greeting and WELCOME (rfc.zeromq.org/spec/26, a header of 2 with it). Next it sends READY, but
-only to a worker that has the token."""
+"""The size of the master's greeting and WELCOME command, including its 2-byte header (rfc.zeromq.org/spec/26). The next
+command, READY, is sent only to a worker that has the token."""
 _STUCK_CHECKS = 15
 STUCK_TIMEOUT_S = 1.5
-"""A message counts as endless when a full connection delivers nothing for this long and `_STUCK_CHECKS` checks."""
+"""A connection is closed when its buffer is full and no whole message arrives for this long, which is measured in
+`_MAX_CHECKS_WITHOUT_PROGRESS` steps."""
 _DRAIN_TIMEOUT_S = 5.0
 """How long libzmq may take to read the rest after a connection has ended."""
 _DRAIN_POLL_S = 0.005
@@ -60,10 +62,11 @@ class Gatekeeper(Protocol):
 
     context: Any
     secret: bytes
-    """The secret key of CURVE, in Z85."""
+    """The master's secret key for ZeroMQ's CURVE encryption, encoded in Z85."""
 
     @property
-    def has_backlog(self) -> bool: ...
+    def has_backlog(self) -> bool:
+        """Whether received messages are waiting in the queue for their consumer."""
 
     def make_room(self, connection: GatedConnection) -> None:
         """Make room for more bytes from a connection. Raises BadSender if the connection is no longer allowed."""

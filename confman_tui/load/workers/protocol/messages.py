@@ -108,6 +108,7 @@ class WritesReported(msgspec.Struct, frozen=True, tag=True):
     ended: Annotated[list[Operation], Meta(max_length=MAX_WRITES_PER_REPORT)]
 
     def replay(self, observer: OperationSink) -> None:
+        """Pass the reported starts and ends of writes to ``observer``."""
         for at in self.started:
             observer.started(at)
         for write in self.ended:
@@ -121,6 +122,7 @@ class Pulse(msgspec.Struct, frozen=True, tag=True):
     users: UserCount
     in_flight: UserCount
     oldest_s: Seconds
+    """The age in seconds of the oldest request in flight."""
 
 
 class TroubleSeen(msgspec.Struct, frozen=True, tag=True):
@@ -138,7 +140,7 @@ class WorkerDrained(msgspec.Struct, frozen=True, tag=True):
     """When the last request ended, on the master's clock."""
     requests: Annotated[int, Meta(ge=0, le=10**12)]
     reported: Annotated[int, Meta(ge=0, le=10**12)]
-    """Requests in Locust's own reports."""
+    """The number of requests that the worker has included in its Locust statistics reports."""
 
 
 class RunBroken(msgspec.Struct, frozen=True, tag=True):
@@ -170,7 +172,8 @@ class PrepareRun(msgspec.Struct, frozen=True, tag=True):
 
     run: Number
     plan: RunPlan
-    """With this worker's part of the rate, and without the fields that stay with the master."""
+    """The run's plan with this worker's share of the request rate, and without the fields that only the master
+    needs."""
     share: WorkerShare
     targets: Targets
     observed: bool
@@ -187,8 +190,6 @@ class PrepareRun(msgspec.Struct, frozen=True, tag=True):
 
 
 class BeginRun(msgspec.Struct, frozen=True, tag=True):
-    """Begin the prepared run."""
-
     started: Timestamp
     """The run's start, on the master's clock."""
 

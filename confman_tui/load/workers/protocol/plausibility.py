@@ -32,7 +32,7 @@ _MAX_SEEDED_KEYS = 2 * MAX_ENTRIES
 _MAX_NAMESPACES = 10_000
 _MAX_WORKERS = 128
 _MAX_WRITES_PER_S = 20_000
-"""More than a process can send."""
+"""The highest plausible write rate of one worker, which is more than a process can send."""
 
 
 class Implausible(Exception):
@@ -99,8 +99,9 @@ class WorkerReportChecker:
         return write.kind in self._kinds and keys is not None and keys.contains(write.namespace, write.key)
 
     def stats(self, report: Stats, lasted_s: float) -> None:
-        """Check Locust's statistics, ``lasted_s`` seconds into the run. Locust stores a count for every second that a
-        report names, by the worker's system clock, which may be wrong."""
+        """Check a worker's report of Locust statistics, which arrived ``lasted_s`` seconds into the run. The number of
+        distinct seconds in the reports is limited, because Locust stores a count for each. Their times are not checked,
+        because the worker's system clock may be wrong."""
         for entry in (*report["stats"], report["stats_total"]):
             if any(bucket_response_time(taken) != taken for taken in entry["response_times"]):
                 raise Implausible("times that Locust does not count")

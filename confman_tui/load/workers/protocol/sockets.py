@@ -44,11 +44,12 @@ from confman_tui.load.workers.protocol.listeners import listen, private_socket_p
 from confman_tui.settings.values import host_port
 
 MAX_UNJOINED_CONNECTIONS = 128
-"""Enough for all possible workers (64 local, 64 remote) to connect at once."""
+"""The limit on connections whose worker has not been admitted yet. It lets all possible workers (64 local, 64 remote)
+connect at once."""
 MAX_UNJOINED_BYTES = 8 << 20
 """The limit of buffered bytes for all unjoined connections together."""
 _MAX_QUEUED_MESSAGES = 32
-"""Further messages stay in their connections."""
+"""The size of the queue of received messages; further messages wait in their connections' buffers."""
 _KEEPALIVE_IDLE_S = 30
 _CONNECT_TIMEOUT_MS = 3000
 _ACCEPT_RETRY_S = 0.1

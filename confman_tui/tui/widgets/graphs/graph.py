@@ -148,6 +148,7 @@ class ThroughputGraph(TimeGraph):
     def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
         super().__init__(renderer, **options)
         self.idle_texts = self._empty_text, self._long_text
+        """The short and the long placeholder text that are shown while nothing runs."""
 
     def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
         """Return the spec builder, hiding the scenario menu during a run so that it can't flash up at the start."""
@@ -202,8 +203,6 @@ class HeartbeatGraph(TimeGraph):
 
 
 class VitalGraph(TimeGraph):
-    """The graph of one cluster health metric."""
-
     PLOT = VitalPlot
     AGGREGATE = "max"
 

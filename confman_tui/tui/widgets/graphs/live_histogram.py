@@ -11,8 +11,6 @@ from confman_tui.tui.widgets.graphs.graph import ResultGraph
 
 
 class LiveHistogram(ResultGraph):
-    """The latency histogram of the running or last scenario."""
-
     TITLE = "latency histogram"
     _stamp: object = None
 

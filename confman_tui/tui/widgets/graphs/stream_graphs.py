@@ -33,7 +33,7 @@ class _LeasePlot(_WatchPlot):
 
 
 class WatchGraph(TimeGraph):
-    """Write-to-event latency per member, with the longest silence in the title."""
+    """The delay from a write to its watch event, per member. The title shows the longest time without an event."""
 
     PLOT = _WatchPlot
     plot: _WatchPlot

@@ -49,8 +49,6 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         """The window was zoomed or scrolled here: everything on its axis must be drawn again."""
 
     class CursorMoved(Message):
-        """The cursor has moved to another moment."""
-
         def __init__(self, at: float | None) -> None:
             super().__init__()
             self.at = at
