@@ -44,7 +44,7 @@ if TYPE_CHECKING:
     from confman_tui.demo.processes.etcd import EtcdCluster
     from confman_tui.demo.processes.supervisor import DemoCluster
 
-_THREADS, _THREADS_OF_CHILD = 16, 3
+_THREADS_PER_SESSION, _THREADS_PER_CHILD_PROCESS = 16, 3
 """How many threads and processes a session needs, and how many each worker or demo node adds."""
 
 
@@ -66,7 +66,9 @@ def main(argv: Sequence[str] | None = None) -> int:
             return errors.EXIT_OK
         if parsed.command == DOCS:
             return _show_manual(docs.topic_of(parsed.words))
-        resolved = resolve(parsed.command, parsed.flags, os.environ, config_file(), themes.chosen_last(), parsed.words)
+        resolved = resolve(
+            parsed.command, parsed.flags, os.environ, config_file(), themes.last_chosen_theme(), parsed.words
+        )
         if resolved.settings.print_config:
             _check_keys(resolved)
             _check_thresholds(resolved)
@@ -142,7 +144,9 @@ def _run(resolved: ResolvedSettings) -> int:
 
         write_result(results_only(settings.output_dir, as_json=settings.json))
         return errors.EXIT_OK
-    check_can_start_threads(_THREADS + _THREADS_OF_CHILD * (settings.workers + settings.demo * settings.demo_nodes))
+    check_can_start_threads(
+        _THREADS_PER_SESSION + _THREADS_PER_CHILD_PROCESS * (settings.workers + settings.demo * settings.demo_nodes)
+    )
     if (
         settings.headless
         or settings.command in (CAPACITY, CLEAN, DRILL, STATUS, SWEEP)
@@ -177,7 +181,7 @@ def _show_manual(topic: str) -> int:
             check_terminal_supports_tui(os.environ)
             from confman_tui.tui.screens.manual import ManualApp
 
-            return ManualApp(topic, themes.chosen_last()).show()
+            return ManualApp(topic, themes.last_chosen_theme()).show()
     write_result(docs.plain_text(topic))
     return errors.EXIT_OK
 

@@ -56,7 +56,7 @@ from confman_tui.session.watch.watch_lines import lines_of as watch_lines_of
 from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
 
-PLAIN_EVERY_S = 5.0
+PLAIN_PROGRESS_INTERVAL_S = 5.0
 """Seconds between two lines about the same activity when stderr is no terminal."""
 
 QUIET_PHASES = {Phase.IDLE, Phase.RUNNING, Phase.CLOSED}
@@ -86,11 +86,11 @@ class Printer:
 
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
-        self._bar = stream.isatty()
+        self._uses_progress_bar = stream.isatty()
         self._bar_shown = False
         self._printed_at: dict[str, float] = {}
-        self._running: ScenarioStarted | None = None
-        self._elections: set[float] = set()
+        self._current_scenario: ScenarioStarted | None = None
+        self._printed_election_start_times: set[float] = set()
 
     def say(self, text: str) -> None:
         """Print one line. A closed stream (terminal closed, pipe without a reader) is ignored."""
@@ -126,15 +126,15 @@ class Printer:
             case ProgressMade():
                 self._progress_made(event)
                 return
-            case SampleRecorded() if self._running is not None:
-                self._print_sample(event, self._running)
+            case SampleRecorded() if self._current_scenario is not None:
+                self._print_sample(event, self._current_scenario)
                 return
             case ScenarioStarted():
-                self._running = event
+                self._current_scenario = event
                 self._printed_at.pop(event.name, None)
                 self._printed_at.pop(WARMUP_LABEL, None)
             case ScenarioEnded():
-                self._running = None
+                self._current_scenario = None
         line = self._line(event)
         if line is not None:
             before = f"{line.level}: " if _is_problem(event, line) else TOPIC_PREFIXES[line.topic]
@@ -146,9 +146,9 @@ class Printer:
                 return None  # the table or JSON on stdout shows it
             case FactObserved(fact=fact) if fact.kind is FactKind.ALL_AGREE:
                 return None  # the lines around it already say the same
-        line = line_of(event, lambda node: node or "?", self._elections, now())
+        line = line_of(event, lambda node: node or "?", self._printed_election_start_times, now())
         if isinstance(event, ElectionMeasured):
-            self._elections.add(event.election.origin)
+            self._printed_election_start_times.add(event.election.origin)
         if line is not None and isinstance(event, LeftoversFound):
             return EventLine(line.at, line.glyph, f"{line.text}; `confman-tui clean` removes them", line.topic)
         return line
@@ -178,11 +178,11 @@ class Printer:
 
     def _progress(self, what: str, done: float, total: float, tail: str, at: float) -> None:
         share = min(1.0, done / total) if total > 0 else 1.0
-        if self._bar:
+        if self._uses_progress_bar:
             filled = round(share * 24)
             self._write(f"\r\x1b[K{what:<18} {'━' * filled}{'─' * (24 - filled)} {share:4.0%}  {tail}")
             self._bar_shown = True
-        elif at - self._printed_at.get(what, -PLAIN_EVERY_S) >= PLAIN_EVERY_S:
+        elif at - self._printed_at.get(what, -PLAIN_PROGRESS_INTERVAL_S) >= PLAIN_PROGRESS_INTERVAL_S:
             self._printed_at[what] = at
             self.say(f"{what}: {share:.0%}, {tail}")
 

@@ -29,7 +29,7 @@ _FORWARDED_VARIABLES = (
 )
 """Prefixes of the variables that settings may come from. Other ``CONFMAN_BENCH_`` variables would make a test depend on
 the shell that runs it."""
-_ERRORS = {errors.EXIT_USAGE: errors.UsageError, errors.EXIT_NO_CLUSTER: errors.ClusterError}
+_ERROR_TYPE_BY_EXIT_CODE = {errors.EXIT_USAGE: errors.UsageError, errors.EXIT_NO_CLUSTER: errors.ClusterError}
 _INTERRUPT_WITHIN_S = 3.0
 """How long the command process gets after a second ^C before it is killed."""
 
@@ -58,7 +58,7 @@ class Cluster:
     """
 
     def __init__(self, command: str, flags: Mapping[str, FlagValue]) -> None:
-        first_request = _request(command, flags)
+        first_request = _build_request(command, flags)
         self._lock = threading.Lock()
         # Its own process group keeps the terminal's ^C away, so that it stops once and in order, when its input closes.
         self._process = ChildProcess(
@@ -70,7 +70,7 @@ class Cluster:
             process_group=0,
             env=child_environment(),
         )
-        self._close_once = weakref.finalize(self, _stop, self._process, os.getpid())
+        self._close_once = weakref.finalize(self, _stop_command_process, self._process, os.getpid())
         try:
             self.nodes: tuple[str, ...] = tuple(self._exchange(first_request).nodes)
             """The URLs of the endpoints."""
@@ -105,7 +105,7 @@ class Cluster:
         self.close()
 
     def _run(self, command: str, flags: Mapping[str, FlagValue]) -> Result:
-        reply = self._exchange(_request(command, flags))
+        reply = self._exchange(_build_request(command, flags))
         runs = tuple(map(run_metrics, reply.runs))
         return Result(reply.exit_code, reply.summary, reply.document, runs, tuple(reply.log))
 
@@ -127,13 +127,13 @@ class Cluster:
                 self.close()
                 raise
         if reply.error:
-            error = _ERRORS.get(reply.exit_code, errors.ConfmanTuiError)(reply.error)
+            error = _ERROR_TYPE_BY_EXIT_CODE.get(reply.exit_code, errors.ConfmanTuiError)(reply.error)
             error.exit_code = reply.exit_code
             raise error
         return reply
 
 
-def _stop(process: ChildProcess, owner_pid: int) -> None:
+def _stop_command_process(process: ChildProcess, owner_pid: int) -> None:
     if os.getpid() != owner_pid:
         return  # a fork of the caller is ending
     try:
@@ -146,23 +146,23 @@ def _stop(process: ChildProcess, owner_pid: int) -> None:
         process.end(_INTERRUPT_WITHIN_S)
 
 
-def _request(command: str, flags: Mapping[str, FlagValue]) -> CommandRequest:
+def _build_request(command: str, flags: Mapping[str, FlagValue]) -> CommandRequest:
     values: FlagValues = {}
     for keyword, value in flags.items():
         name = keyword.replace("_", "-")
         if isinstance(value, bool):
             values[name] = value
         elif isinstance(value, Mapping):
-            values[name] = [f"{key}={_text(item)}" for key, item in value.items()]
+            values[name] = [f"{key}={_flag_value_text(item)}" for key, item in value.items()]
         elif isinstance(value, Iterable) and not isinstance(value, str):
-            values[name] = [_text(item) for item in value]
+            values[name] = [_flag_value_text(item) for item in value]
         elif value is not None:
-            values[name] = _text(value)
+            values[name] = _flag_value_text(value)
     variables = {name: value for name, value in os.environ.items() if name.startswith(_FORWARDED_VARIABLES)}
     return CommandRequest(command, values, variables, os.getcwd())  # noqa: PTH109
 
 
-def _text(value: _Scalar) -> str:
+def _flag_value_text(value: _Scalar) -> str:
     if isinstance(value, timedelta):
         return f"{value.total_seconds():f}s"
     return os.fspath(value) if isinstance(value, os.PathLike) else str(value)

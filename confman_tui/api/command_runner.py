@@ -30,11 +30,11 @@ _FRONT_ENDS = {
     CAPACITY: headless.run_capacity,
 }
 _SETTING_BY_FLAG = {flag.lstrip("-"): one for one in SETTINGS for flag in (one.name, one.alias) if flag}
-_WITHOUT_RESULT = frozenset(
+_FLAGS_THAT_RUN_NOTHING = frozenset(
     ("help", "help-all", "help-keys", "help-thresholds", "version", "print-config", "results-only")
 )
-_CHOOSE_CLUSTER = frozenset(("demo", "nodes", "host", "context", "from-env"))
-_DEMO_READY_S = 60.0
+_CLUSTER_SELECTION_FLAGS = frozenset(("demo", "nodes", "host", "context", "from-env"))
+_DEMO_READY_TIMEOUT_S = 60.0
 
 
 class CommandRunner:
@@ -72,8 +72,8 @@ class CommandRunner:
             return _with_nodes(self._execute(settings), nodes_of(settings))
         self._demo = cli.make_demo(settings)
         self._demo.start()
-        if not self._demo.wait_ready(_DEMO_READY_S):
-            raise errors.ClusterError(f"the demo cluster has no leader after {_DEMO_READY_S:g} s")
+        if not self._demo.wait_ready(_DEMO_READY_TIMEOUT_S):
+            raise errors.ClusterError(f"the demo cluster has no leader after {_DEMO_READY_TIMEOUT_S:g} s")
         return _with_nodes(CommandReply(), self._demo.urls)
 
     def _settings(self, command: str, flags: FlagValues, environment: dict[str, str]) -> Settings:
@@ -100,7 +100,7 @@ class CommandRunner:
 
 def _is_fixed_at_start(flag: str) -> bool:
     name = _SETTING_BY_FLAG[flag].name if flag in _SETTING_BY_FLAG else ""
-    return name in _CHOOSE_CLUSTER or name.startswith(("demo-", "system", "etcd"))
+    return name in _CLUSTER_SELECTION_FLAGS or name.startswith(("demo-", "system", "etcd"))
 
 
 def _with_nodes(reply: CommandReply, nodes: Sequence[str]) -> CommandReply:
@@ -113,7 +113,7 @@ def _parse(command: str, flags: FlagValues, variables: dict[str, str]) -> Flags:
     words = [] if command == BENCH else [command]
     for name, value in flags.items():
         setting = _SETTING_BY_FLAG.get(name)
-        if name in _WITHOUT_RESULT:
+        if name in _FLAGS_THAT_RUN_NOTHING:
             raise errors.UsageError(f"--{name} runs nothing, so it is for the command line only")
         if setting is not None and setting.env_only:
             variables[setting.env or ""] = str(value)

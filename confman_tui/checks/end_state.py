@@ -10,7 +10,7 @@ from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.history.finding import Finding, FindingStatus
 
 CHECK = "end state"
-UNRECOVERED_S = 2.0
+MIN_FINAL_OUTAGE_S = 2.0
 """A shorter outage at the end of a run may be an ordinary election, a slow write or a late poll."""
 
 
@@ -33,7 +33,7 @@ def member_problems(
             since = node.since or view.at
             has_bad_state = down or member.role is Role.NOT_READY
             throughout = has_bad_state and since <= began
-            recent = has_bad_state and node.state is not NodeState.REFUSED and view.at - since < UNRECOVERED_S
+            recent = has_bad_state and node.state is not NodeState.REFUSED and view.at - since < MIN_FINAL_OUTAGE_S
             if node.node in faulted or (not throughout and (recent or (disturbed and not down))):
                 continue
         name = member.name if view.membership.reported else member.endpoint
@@ -58,7 +58,7 @@ def end_state_finding(
     ``open_outage_s`` is the write downtime still lasting at the load's end; ``members`` comes from `member_problems`.
     """
     problems = list(dict.fromkeys([*(("node down", f"{node} is down") for node in down), *members]))
-    if open_outage_s >= UNRECOVERED_S:
+    if open_outage_s >= MIN_FINAL_OUTAGE_S:
         problems.insert(0, ("writes did not resume", f"no write was accepted in the last {open_outage_s:.1f} s"))
     if not problems:
         return None

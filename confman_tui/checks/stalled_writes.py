@@ -26,8 +26,8 @@ class StalledWriteCounter:
 
     def __init__(self, slow: Collection[SlowWrite]) -> None:
         """``slow`` holds the latest writes that took longer than `STALL_THRESHOLD_S`, whatever their outcome."""
-        self._slow = slow
-        self._waiting: dict[float, Election] = {}
+        self._slow_writes = slow
+        self._elections_by_origin: dict[float, Election] = {}
         self.load_ended = False
         """Set when no write is in flight any more: nothing is left to wait for."""
 
@@ -35,21 +35,21 @@ class StalledWriteCounter:
         if election.first_write_s is None:
             return election
         resumed_at = election.origin + election.first_write_s
-        stalled = [one for one in tuple(self._slow) if one[0] < resumed_at < one[1] - STALL_THRESHOLD_S]
+        stalled = [one for one in tuple(self._slow_writes) if one[0] < resumed_at < one[1] - STALL_THRESHOLD_S]
         if stalled:
             node = " ".join(sorted({one[2] for one in stalled}))
             longest = max(ended - sent for sent, ended, _ in stalled)
             election = replace(election, stuck_writes=len(stalled), stuck_s=longest, stuck_on=node)
-        self._waiting[election.origin] = election
+        self._elections_by_origin[election.origin] = election
         return election
 
     def updated_elections(self, now: float) -> tuple[Election, ...]:
         """Return the elections that have gained stalled writes since they were last returned."""
         found = []
-        newest = max((ended for _, ended, _ in tuple(self._slow)), default=now)
-        for known in tuple(self._waiting.values()):
+        newest = max((ended for _, ended, _ in tuple(self._slow_writes)), default=now)
+        for known in tuple(self._elections_by_origin.values()):
             if now - known.origin > _MAX_REQUEST_S:
-                del self._waiting[known.origin]
+                del self._elections_by_origin[known.origin]
             elif self.load_ended or now - newest > _QUIET_S:
                 election = self.with_stalled_writes(known)
                 found += [election] if election.stuck_writes > known.stuck_writes else []

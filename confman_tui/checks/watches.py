@@ -36,30 +36,33 @@ class WatchTimes:
         """Histograms in units of 10 µs: by member, and of all events under the empty name."""
         self.silence = Bar("", 0.0, 0.0, "no events")
         """The longest time between two events of a watcher, with the member that fell silent."""
-        self._opened: dict[int, float] = {}
+        self._opened_at_by_watcher: dict[int, float] = {}
         self._failed_values: set[int] = set()
-        self._last: dict[int, Operation] = {}
+        self._last_event_by_watcher: dict[int, Operation] = {}
 
     def add(self, operation: Operation) -> float | None:
         """Add an operation. Return its latency in seconds if it is an event that counts for its member."""
         if operation.kind is Kind.WATCH_OPEN:
-            self._opened[operation.client] = operation.start
+            self._opened_at_by_watcher[operation.client] = operation.start
         elif operation.kind is Kind.WATCH_PUT and not operation.ok:
             self._failed_values.add(operation.value)
         if operation.kind is not Kind.WATCH_EVENT or operation.start == operation.end:
             return None
-        self._update_silence(self._last.get(operation.client, operation), operation.end)
-        self._last[operation.client] = operation
+        self._update_silence(self._last_event_by_watcher.get(operation.client, operation), operation.end)
+        self._last_event_by_watcher[operation.client] = operation
         latency = operation.end - operation.start
         self.latencies[""][round(latency * 1e5)] += 1
-        if operation.start < self._opened.get(operation.client, 0.0) or operation.value in self._failed_values:
+        if (
+            operation.start < self._opened_at_by_watcher.get(operation.client, 0.0)
+            or operation.value in self._failed_values
+        ):
             return None  # the watcher is catching up, or the write was stalled: this member did not cause the delay
         self.latencies[operation.node][round(latency * 1e5)] += 1
         return latency
 
     def longest_silence_s(self, until: float) -> float:
         """Return the longest silence, including silences that still last at ``until``."""
-        for last in self._last.values():
+        for last in self._last_event_by_watcher.values():
             self._update_silence(last, until)
         return self.silence.end - self.silence.start
 
@@ -87,12 +90,12 @@ class _DeliveryAudit:
         self.every_event = False
         self.counts = Counter[str]()
         self.examples: list[tuple[Operation, str]] = []
-        self._values: dict[int, int] = {}
-        self._acknowledged: dict[int, int] = {}
+        self._value_by_revision: dict[int, int] = {}
+        self._acked_revision_by_value: dict[int, int] = {}
         self._positions: dict[int, _Position] = {}
         for operation in history.log.of(*WATCH_KINDS):
             self._collect_change(operation)
-        self._revisions = sorted(self._values)
+        self._revisions = sorted(self._value_by_revision)
         for operation in history.log.of(Kind.WATCH_OPEN, Kind.WATCH_EVENT):
             if operation.kind is Kind.WATCH_EVENT:
                 self._check_event(operation)
@@ -107,11 +110,11 @@ class _DeliveryAudit:
         if is_announcement(operation):
             self.watchers, self.every_event = operation.value, bool(operation.revision)
         elif operation.kind is Kind.WATCH_EVENT:
-            self._values.setdefault(operation.revision, operation.value)
+            self._value_by_revision.setdefault(operation.revision, operation.value)
         elif operation.kind is Kind.WATCH_PUT and operation.ok:
             self.counts["writes"] += 1
-            self._values[operation.revision] = operation.value
-            self._acknowledged[operation.value] = operation.revision
+            self._value_by_revision[operation.revision] = operation.value
+            self._acked_revision_by_value[operation.value] = operation.revision
             self.final = operation.revision if operation.client == FINAL else self.final
 
     def _check_open(self, operation: Operation) -> None:
@@ -125,14 +128,14 @@ class _DeliveryAudit:
             self.counts["resumed" if operation.ok else "moved_at_end"] += 1
 
     def _check_event(self, event: Operation) -> None:
-        revision, written = event.revision, self._values[event.revision]
+        revision, written = event.revision, self._value_by_revision[event.revision]
         position = self._positions.setdefault(event.client, _Position(0))
         self.counts["events"] += 1
         if event.value != written:
             self._add_violation(
                 "wrong", event, f"got value {event.value} for revision {revision}, which wrote {written}"
             )
-        elif self.every_event and (acknowledged := self._acknowledged.get(written, revision)) != revision:
+        elif self.every_event and (acknowledged := self._acked_revision_by_value.get(written, revision)) != revision:
             self._add_violation("wrong", event, f"got the value of revision {acknowledged} for revision {revision}")
         if revision > position.revision:
             if self.every_event and self._indexes_between(position.revision, revision):

@@ -19,10 +19,10 @@ DEFAULT_ENDPOINT = f"http://127.0.0.1:{CONFMAN.facts.ports[0]}"
 MAX_NODES = 9
 
 _SCHEME_PORTS = {"http": 80, "https": 443}
-_EXAMPLE = f"write it as {DEFAULT_ENDPOINT}"
+_ADDRESS_FORMAT_HINT = f"write it as {DEFAULT_ENDPOINT}"
 _MAX_ADDRESS_CHARS = 300
 # RFC 1123 labels, and the underscore that container networks put into names.
-_LABEL = re.compile(r"(?!-)[a-z0-9_-]{1,63}(?<!-)")
+_HOST_NAME_LABEL = re.compile(r"(?!-)[a-z0-9_-]{1,63}(?<!-)")
 
 
 def _quote_for_display(text: str) -> str:
@@ -36,10 +36,10 @@ def _normalise_host(raw: str, shown: str) -> str:
         try:
             return f"[{ipaddress.IPv6Address(host).compressed}]"
         except ValueError:
-            raise UsageError(f"the address {shown} has a malformed IPv6 host: {_EXAMPLE}") from None
+            raise UsageError(f"the address {shown} has a malformed IPv6 host: {_ADDRESS_FORMAT_HINT}") from None
     trimmed = host.removesuffix(".")
-    if not trimmed or len(trimmed) > 253 or not all(_LABEL.fullmatch(label) for label in trimmed.split(".")):
-        raise UsageError(f"the address {shown} has a malformed host name: {_EXAMPLE}")
+    if not trimmed or len(trimmed) > 253 or not all(_HOST_NAME_LABEL.fullmatch(label) for label in trimmed.split(".")):
+        raise UsageError(f"the address {shown} has a malformed host name: {_ADDRESS_FORMAT_HINT}")
     return trimmed
 
 
@@ -51,28 +51,30 @@ def parse_node(text: str) -> str:
     scheme = scheme.lower()
     if "@" in stripped:
         # The part before the @ may be a password, so this sentence doesn't repeat the address.
-        raise UsageError(f"an address of a node must not hold a user or a password: {_EXAMPLE}")
+        raise UsageError(f"an address of a node must not hold a user or a password: {_ADDRESS_FORMAT_HINT}")
     if not separator or scheme not in _SCHEME_PORTS:
-        raise UsageError(f"the address {shown} is not HOST:PORT and has no http:// or https:// in front: {_EXAMPLE}")
+        raise UsageError(
+            f"the address {shown} is not HOST:PORT and has no http:// or https:// in front: {_ADDRESS_FORMAT_HINT}"
+        )
     # urlsplit silently drops tabs and line breaks, which would change the address.
     if any(char.isspace() or not char.isprintable() for char in rest) or "\\" in rest:
-        raise UsageError(f"the address {shown} contains an invalid character: {_EXAMPLE}")
+        raise UsageError(f"the address {shown} contains an invalid character: {_ADDRESS_FORMAT_HINT}")
     authority, slash, path = rest.partition("/")
     if "?" in rest or "#" in rest:
-        raise UsageError(f"the address {shown} must not have a query or a fragment: {_EXAMPLE}")
+        raise UsageError(f"the address {shown} must not have a query or a fragment: {_ADDRESS_FORMAT_HINT}")
     if slash and path:
-        raise UsageError(f"the address {shown} must not have a path: {_EXAMPLE}")
+        raise UsageError(f"the address {shown} must not have a path: {_ADDRESS_FORMAT_HINT}")
     if not authority.startswith("[") and authority.count(":") > 1:
         raise UsageError(f"the address {shown} has an IPv6 host without brackets: write it as http://[::1]:6100")
     try:
         parts = urlsplit(f"{scheme}://{authority}")
         raw_host = parts.hostname or ""
     except ValueError:
-        raise UsageError(f"the address {shown} is malformed: {_EXAMPLE}") from None
+        raise UsageError(f"the address {shown} is malformed: {_ADDRESS_FORMAT_HINT}") from None
     host = _normalise_host(raw_host, shown)
     bare = authority.rpartition("]")[2] if authority.startswith("[") else authority
     if authority.startswith("[") and bare and not bare.startswith(":"):
-        raise UsageError(f"the address {shown} is malformed: {_EXAMPLE}")
+        raise UsageError(f"the address {shown} is malformed: {_ADDRESS_FORMAT_HINT}")
     _, colon, port_text = bare.partition(":")
     if not colon:
         return f"{scheme}://{host}:{_SCHEME_PORTS[scheme]}"

@@ -99,7 +99,7 @@ class ClusterClient:
         self.system = SYSTEMS[access.system]
         self._max_batch = BATCH_ENTRIES
         self._consistency = access.consistency
-        self._exchange = RequestSender(
+        self._sender = RequestSender(
             access,
             api_key,
             nodes,
@@ -109,31 +109,31 @@ class ClusterClient:
             tls=tls,
             light=light,
         )
-        self.renew_headers = self._exchange.renew_headers
+        self.renew_headers = self._sender.renew_headers
         self._short_names = short_names(nodes)
-        self._members_denied = False
+        self._member_list_forbidden = False
 
     @property
     def nodes(self) -> tuple[str, ...]:
         """The configured nodes. Redirects to others are not followed, because they would get the API key."""
-        return self._exchange.nodes
+        return self._sender.nodes
 
     @nodes.setter
     def nodes(self, nodes: Sequence[str]) -> None:
-        self._exchange.nodes = tuple(nodes)
+        self._sender.nodes = tuple(nodes)
         self._short_names = short_names(nodes)
 
     @property
     def account(self) -> Account | None:
         """The login account with its latest token. Other clients can reuse the token, so that no login is measured."""
-        return self._exchange.credentials.account
+        return self._sender.credentials.account
 
     def set_aliases(self, others: Mapping[str, str]) -> None:
         """Set the map from the nodes' other names to their configured URLs, for redirects."""
-        self._exchange.aliases = others
+        self._sender.aliases = others
 
     async def aclose(self) -> None:
-        await self._exchange.aclose()
+        await self._sender.aclose()
 
     async def __aenter__(self) -> ClusterClient:
         return self
@@ -148,15 +148,18 @@ class ClusterClient:
 
     async def list_namespaces(self, node: str) -> list[Namespace]:
         """List all namespaces; on a system without namespaces, this program's non-empty key prefixes."""
-        return await self._namespaces(node, OUR_NAMESPACES)
+        return await self._list_namespaces_among(node, OUR_NAMESPACES)
 
-    async def _namespaces(self, node: str, among: Sequence[str]) -> list[Namespace]:
+    async def _list_namespaces_among(self, node: str, among: Sequence[str]) -> list[Namespace]:
         try:
             return await self._collect_list(node, self.system.namespaces(among))
         except RejectedError:  # as etcd does with a lowered --max-txn-ops
             if not (half := len(among) // 2) or not isinstance(self.system, LimitsValues):
                 raise
-        return [*await self._namespaces(node, among[:half]), *await self._namespaces(node, among[half:])]
+        return [
+            *await self._list_namespaces_among(node, among[:half]),
+            *await self._list_namespaces_among(node, among[half:]),
+        ]
 
     async def put_namespace(
         self, node: str, namespace: str, description: str | None = None, owner: str | None = None
@@ -268,7 +271,7 @@ class ClusterClient:
         try:
             reader = self.system.status_reader() if self.system.facts.is_plugin else self.system
             while True:
-                response = await self._exchange.send(node, reader.status_request, bounds.MAX_HEALTH_BYTES)
+                response = await self._sender.send(node, reader.status_request, bounds.MAX_HEALTH_BYTES)
                 if (status := reader.status(response.status, response.body)) is not None:
                     return status
         except StatusError as error:
@@ -290,12 +293,12 @@ class ClusterClient:
         in_status = signs.members_in_status if (signs := signs_of(self.system)) else None
         parse_list: Callable[[bytes], MemberList]
         request, parse_list = self.system.members_request, self.system.members
-        if in_status is not None and self._members_denied:
+        if in_status is not None and self._member_list_forbidden:
             request, parse_list = self.system.status_request, in_status
         response = await self.invoke(node, request, bounds.MAX_HEALTH_BYTES)
         if response.outcome.meaning is Meaning.FORBIDDEN:
             if in_status is not None and parse_list is not in_status:
-                self._members_denied = True  # for good, since a server may log each denied request
+                self._member_list_forbidden = True  # for good, since a server may log each denied request
                 return await self.members(node)
             raise KeyReadOnlyError(f"{response.outcome.text}: it needs {self.system.members_permission}")
         if response.outcome.meaning is not Meaning.DONE:
@@ -333,7 +336,7 @@ class ClusterClient:
         request, is_done = self._prepare_put(namespace, key, value)
         try:
             async with asyncio.timeout(timeout_s):
-                response = await self._exchange.send(node, request, bounds.entry_bytes(len(request.body or b"")))
+                response = await self._sender.send(node, request, bounds.entry_bytes(len(request.body or b"")))
         except (httpx.HTTPError, TimeoutError) as error:
             kind, detail = classify(error)
             return WriteAttempt(_OUTCOME_WITHOUT_RESPONSE.get(kind, WriteOutcome.UNKNOWN), detail, node, None)
@@ -357,7 +360,7 @@ class ClusterClient:
         if limit is None:
             limit = bounds.entry_bytes(len(request.body or b""))
         try:
-            return await self._exchange.send(node, request, limit, bulk=bulk)
+            return await self._sender.send(node, request, limit, bulk=bulk)
         except (httpx.HTTPError, TimeoutError) as error:
             raise self._transport_error(node, error) from None
 
@@ -387,9 +390,9 @@ class ClusterClient:
         self, node: str, request: Request, limit: int = bounds.MAX_BUFFERED_BYTES
     ) -> AsyncGenerator[bytes]:
         try:
-            async with self._exchange.stream_lines(node, request, limit) as (opened, lines):
+            async with self._sender.stream_lines(node, request, limit) as (opened, lines):
                 if opened.response.status_code != 200:
-                    raise self._error_of(await self._exchange.read_error_response(opened))
+                    raise self._error_of(await self._sender.read_error_response(opened))
                 async for line in lines:
                     yield line
         except (httpx.HTTPError, TimeoutError) as error:
@@ -409,9 +412,9 @@ class ClusterClient:
     ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes, None] | None], None]:
         """Open a response and its body's blocks (None if not found), using one ``concurrency`` slot."""
         try:
-            async with self._exchange.stream(node, request, limit) as (opened, blocks):
+            async with self._sender.stream(node, request, limit) as (opened, blocks):
                 if opened.response.status_code != 200:
-                    response = await self._exchange.read_error_response(opened)
+                    response = await self._sender.read_error_response(opened)
                     if response.outcome.meaning is not Meaning.MISSING:
                         raise self._error_of(response)
                     yield opened, None

@@ -74,7 +74,7 @@ class RequestSender:
         self._login_lock = asyncio.Lock()
         self._timeout_s = timeout_s
         self._connect_s = connect_s
-        self._slots = asyncio.Semaphore(concurrency)
+        self._concurrency_limit = asyncio.Semaphore(concurrency)
         self._grpc = access.protocol == GRPC
         self._light_transport = transport_for(access.protocol, tls)
         self._http = httpx.AsyncClient(
@@ -98,7 +98,7 @@ class RequestSender:
         takes more CPU time per request than a node does.
         """
         sent = len(request.body or b"")
-        turn = nullcontext() if bulk else self._slots
+        turn = nullcontext() if bulk else self._concurrency_limit
         async with turn, asyncio.timeout(self._connect_s + self._timeout_s + bounds.transfer_time_s(sent + limit)):
             opened = await self._open(
                 node, request, limit, self._light_transport if bulk and limit <= MAX_BODY_BYTES else None
@@ -111,11 +111,11 @@ class RequestSender:
     ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes]]]:
         """Open a response and an iterator over its body's blocks, counting as one concurrent request. If the status is
         not 200, read the body with `read_error_response` instead."""
-        async with self._slots:
+        async with self._concurrency_limit:
             async with asyncio.timeout(self._connect_s + self._timeout_s):
                 opened = await self._open(node, request, bounds.MAX_ERROR_BYTES)
             try:
-                async with aclosing(self._blocks(opened, limit)) as blocks:
+                async with aclosing(self._read_body_blocks(opened, limit)) as blocks:
                     yield opened, blocks
             finally:
                 await opened.response.aclose()
@@ -215,7 +215,7 @@ class RequestSender:
             await response.aclose()
         return bytes(body)
 
-    async def _blocks(self, opened: OpenResponse, limit: int) -> AsyncGenerator[bytes]:
+    async def _read_body_blocks(self, opened: OpenResponse, limit: int) -> AsyncGenerator[bytes]:
         """Yield the body in blocks. Only time spent waiting for the node counts towards the timeout."""
         time = asyncio.get_running_loop().time
         left, size, block = self._timeout_s, 0, bytearray()

@@ -42,7 +42,7 @@ class KeyByKeyClient(ClusterClient):
 
     def __init__(self, written: WrittenKeys, *arguments: Any, **keywords: Any) -> None:
         super().__init__(*arguments, **keywords)
-        self._written = written
+        self._written_keys = written
 
     async def _keys(self, node: str, namespace: str) -> list[str]:
         prefix, keys = f"{namespace}/", set[str]()
@@ -56,24 +56,26 @@ class KeyByKeyClient(ClusterClient):
                 raise UnknownSystemError(
                     f"{node} lists {printable_line(min(odd))!r} under {prefix}, which is no benchmark key"
                 )
-        self._written.flush()
-        return sorted(keys.union(self._written.by_namespace[namespace]))
+        self._written_keys.flush()
+        return sorted(keys.union(self._written_keys.by_namespace[namespace]))
 
-    async def _counts(self, node: str, namespaces: Sequence[str]) -> dict[str, int]:
+    async def _key_counts(self, node: str, namespaces: Sequence[str]) -> dict[str, int]:
         """Count each namespace's keys. The first is listed alone, so that a refusal is not repeated for all."""
         first = await self._keys(node, namespaces[0])
         others = await asyncio.gather(*(self._keys(node, name) for name in namespaces[1:]))
         return dict(zip(namespaces, map(len, (first, *others)), strict=True))
 
     async def list_namespaces(self, node: str) -> list[Namespace]:
-        return [Namespace(name) for name, count in (await self._counts(node, OUR_NAMESPACES)).items() if count]
+        return [Namespace(name) for name, count in (await self._key_counts(node, OUR_NAMESPACES)).items() if count]
 
     async def count_entries(self, node: str, beginning: str = "") -> int:
         """Count only the keys in the namespaces that this session has written to."""
         used = [
-            name for name, keys in list(self._written.by_namespace.items()) if keys and name not in CLAIM_NAMESPACES
+            name
+            for name, keys in list(self._written_keys.by_namespace.items())
+            if keys and name not in CLAIM_NAMESPACES
         ]
-        return sum((await self._counts(node, used)).values()) if used else 0
+        return sum((await self._key_counts(node, used)).values()) if used else 0
 
     async def list_entries(self, node: str, namespace: str, *, first: int | None = None) -> list[Entry]:
         return [entry async for entry in self.each_entry(node, namespace, values=first is None)][:first]
@@ -94,16 +96,16 @@ class KeyByKeyClient(ClusterClient):
         await self.put_entries(node, [Entry(namespace, key, value)])
 
     async def put_entries(self, node: str, entries: Sequence[Entry]) -> None:
-        self._written.add_all(entries)
+        self._written_keys.add_all(entries)
         await super().put_entries(node, entries)
 
     async def attempt_put(self, node: str, namespace: str, key: str, value: str, timeout_s: float = 2) -> WriteAttempt:
-        self._written.by_namespace[namespace].add(key)
+        self._written_keys.by_namespace[namespace].add(key)
         return await super().attempt_put(node, namespace, key, value, timeout_s)
 
     async def delete_entry(self, node: str, namespace: str, key: str) -> bool:
         existed = await super().delete_entry(node, namespace, key)
-        self._written.by_namespace[namespace].discard(key)
+        self._written_keys.by_namespace[namespace].discard(key)
         return existed
 
     async def delete_namespace(self, node: str, namespace: str) -> bool:

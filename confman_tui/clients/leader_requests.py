@@ -19,7 +19,7 @@ STALL_TIMEOUT_S = 30.0
 _FIRST_BACKOFF_S = 0.05
 _MAX_BACKOFF_S = 0.5
 _LEADER_CHECK_INTERVAL_S = 0.1
-_GRACE_S = 0.4
+_GRACE_AFTER_STOP_S = 0.4
 _INITIAL_CONCURRENCY = 4
 _FAST_RESPONSE_S = 1.0
 """Each item done this fast raises the concurrency by one; starting at the maximum would swamp a slow cluster."""
@@ -47,16 +47,16 @@ class LeaderRequests:
         self._leader_of = leader_of
         self._stop = stop
         self._stall_timeout_s = stall_timeout_s
-        self._finish_s = finish_s
+        self._continue_after_stop_s = finish_s
         self._stopped_at: float | None = None
-        self._progress_at = asyncio.get_running_loop().time()
+        self._last_success_at = asyncio.get_running_loop().time()
 
     def _check_stop(self, grace_s: float = 0.0) -> None:
         if self._stop is None or not self._stop.is_set():
             return
         at = asyncio.get_running_loop().time()
         self._stopped_at = at if self._stopped_at is None else self._stopped_at
-        if at - self._stopped_at >= self._finish_s + grace_s:
+        if at - self._stopped_at >= self._continue_after_stop_s + grace_s:
             raise StoppedError
 
     async def run_on_leader(self, action: Callable[[str], Awaitable[T]]) -> T:
@@ -72,9 +72,9 @@ class LeaderRequests:
                 except RETRYABLE as error:
                     why = str(error)
                 else:
-                    self._progress_at = loop.time()
+                    self._last_success_at = loop.time()
                     return result
-            waited = loop.time() - self._progress_at
+            waited = loop.time() - self._last_success_at
             if waited > self._stall_timeout_s:
                 raise ClusterError(f"the cluster accepted no request for {waited:.0f} s: {why}")
             await self._pause(pause)
@@ -85,7 +85,7 @@ class LeaderRequests:
         task = asyncio.ensure_future(action(leader))
         try:
             while not (await asyncio.wait({task}, timeout=_LEADER_CHECK_INTERVAL_S))[0]:
-                self._check_stop(_GRACE_S)
+                self._check_stop(_GRACE_AFTER_STOP_S)
                 if self._is_leader_lost(leader):
                     raise NoLeaderError("the leader was lost with a request in progress")
             return task.result()
@@ -98,7 +98,7 @@ class LeaderRequests:
         current = self._leader_of()
         if current == leader:
             return False
-        waited = asyncio.get_running_loop().time() - self._progress_at
+        waited = asyncio.get_running_loop().time() - self._last_success_at
         stopped = self._stop is not None and self._stop.is_set()
         return current is not None or stopped or waited > self._stall_timeout_s
 
@@ -152,6 +152,6 @@ class LeaderRequests:
     async def _cancel_after_stop(self, tasks: Iterable[asyncio.Task[None]]) -> None:
         if self._stop is not None:
             await self._stop.wait()
-            await asyncio.sleep(self._finish_s + _GRACE_S)
+            await asyncio.sleep(self._continue_after_stop_s + _GRACE_AFTER_STOP_S)
             for task in tasks:
                 task.cancel()

@@ -154,12 +154,12 @@ class LightTransport(httpx.AsyncBaseTransport):
 
     def __init__(self, tls: ssl.SSLContext) -> None:
         self._tls = tls
-        self._idle: dict[Origin, list[_Connection]] = {}
+        self._idle_connections: dict[Origin, list[_Connection]] = {}
         self._first_address_index: dict[Origin, int] = {}
         """Per host, which address to try first: the last that worked, or the one after a failed address."""
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        idle = self._idle.setdefault(origin_of(request.url), [])
+        idle = self._idle_connections.setdefault(origin_of(request.url), [])
         head = _encode_head(request)
         body = b"".join([part async for part in cast(httpx.AsyncByteStream, request.stream)])
         while idle:
@@ -205,10 +205,10 @@ class LightTransport(httpx.AsyncBaseTransport):
         raise httpx.ConnectError(str(failure)) from failure
 
     async def aclose(self) -> None:
-        for idle in self._idle.values():
+        for idle in self._idle_connections.values():
             for connection in idle:
                 connection.close()
-        self._idle.clear()
+        self._idle_connections.clear()
 
 
 def _encode_head(request: httpx.Request) -> bytes:

@@ -33,7 +33,7 @@ class NodeNames:
     def __init__(self, nodes: Iterable[str]) -> None:
         self._nodes = frozenset(nodes)
         self.aliases: dict[str, str] = {}
-        self._guessed: set[str] = set()
+        self._guessed_aliases: set[str] = set()
         self._rejected_guesses: dict[str, None] = {}
         by_port: dict[int, list[str]] = {}
         for node in self._nodes:
@@ -49,7 +49,7 @@ class NodeNames:
             known = self._by_port.get(port_of(name))
             if known is not None:
                 self._add_alias(name, known)
-                self._guessed.add(name)
+                self._guessed_aliases.add(name)
         return known
 
     @property
@@ -62,20 +62,20 @@ class NodeNames:
         if name == node:
             self.aliases.pop(name, None)
         elif sure or name not in self._nodes:
-            self._guessed.discard(name)
+            self._guessed_aliases.discard(name)
             self._rejected_guesses.pop(name, None)
             self._add_alias(name, node)
 
     def own_name(self, node: str) -> str:
         """Return the host or ID by which a node calls itself (untrusted text), or else its configured host."""
-        names = [name for name, known in self.aliases.items() if known == node and name not in self._guessed]
+        names = [name for name, known in self.aliases.items() if known == node and name not in self._guessed_aliases]
         name = names[-1] if names else node
         return host_of(name) if "://" in name else name
 
     def reject_guess(self, name: str) -> None:
         """Forget an alias that was guessed from its port, and don't guess it again. Learned names stay."""
-        if name in self._guessed:
-            self._guessed.discard(name)
+        if name in self._guessed_aliases:
+            self._guessed_aliases.discard(name)
             del self.aliases[name]
             self._rejected_guesses[name] = None
             if len(self._rejected_guesses) > MAX_ALIASES:
@@ -86,4 +86,4 @@ class NodeNames:
         if len(self.aliases) > MAX_ALIASES:
             oldest = next(iter(self.aliases))
             del self.aliases[oldest]
-            self._guessed.discard(oldest)
+            self._guessed_aliases.discard(oldest)

@@ -24,7 +24,7 @@ NO_ALIASES: Final[Mapping[str, str]] = MappingProxyType({})
 _MAX_LOCATION_CHARS = 2048
 _MAX_DISPLAY_CHARS = 80
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+.-]*:")
-_CONTROL = re.compile(r"[\x00-\x1f\x7f]")
+_CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
 _LOOPBACKS: Final = ("localhost", "127.0.0.1", "[::1]")
 """Host names of the loopback interface. A node and the user may use different ones for the same address."""
 
@@ -38,9 +38,9 @@ def target_of(
     a blank or a backslash matches no node. A relative reference is resolved against ``request_url``.
     """
     location = location.strip(" \t")
-    if not location or len(location) > _MAX_LOCATION_CHARS or _CONTROL.search(location):
+    if not location or len(location) > _MAX_LOCATION_CHARS or _CONTROL_CHARACTER.search(location):
         return None
-    url = _absolute(location, request_url)
+    url = _absolute_url(location, request_url)
     if url is None or not _has_unambiguous_host(url):
         return None
     node = normalise(url)
@@ -68,7 +68,7 @@ def format_location(location: str) -> str:
     )
 
 
-def _absolute(location: str, request_url: str) -> str | None:
+def _absolute_url(location: str, request_url: str) -> str | None:
     if location[:2] == "//":
         return f"{request_url.partition('://')[0]}:{location}"
     scheme = _SCHEME.match(location)

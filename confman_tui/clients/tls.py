@@ -23,9 +23,9 @@ if TYPE_CHECKING:
     from confman_tui.settings import Settings
 
 # Codes of OpenSSL's verification, X509_V_ERR_… (x509_vfy.h).
-_UNKNOWN_CA = frozenset({2, 18, 19, 20, 21})
+_UNKNOWN_CA_CODES = frozenset({2, 18, 19, 20, 21})
 _NOT_YET_VALID, _EXPIRED = 9, 10
-_OTHER_HOST = frozenset({62, 64})
+_HOST_MISMATCH_CODES = frozenset({62, 64})
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,7 +55,7 @@ class TlsOptions:
             make_context(self)
 
 
-MACHINE_CAS: Final = TlsOptions()
+DEFAULT_TLS_OPTIONS: Final = TlsOptions()
 _HTTP2_CONTEXT_FACTORIES: Final[WeakKeyDictionary[ssl.SSLContext, Callable[[], ssl.SSLContext]]] = WeakKeyDictionary()
 
 
@@ -179,7 +179,7 @@ def wants_certificate(error: ssl.SSLError) -> bool:
     return "ALERT" in reason and ("CERTIFICATE" in reason or "UNKNOWN_CA" in reason)
 
 
-_NOT_TLS = ("", "wrong version number", "record layer failure", "packet length too long")
+_NOT_TLS_REASONS = ("", "wrong version number", "record layer failure", "packet length too long")
 """What versions of OpenSSL report when the response to a handshake is plain text."""
 
 
@@ -191,11 +191,11 @@ def tls_failure(error: ssl.SSLError) -> str:
             return "it refuses the client certificate, which has expired (--cert FILE --key FILE)"
         if wants_certificate(error):
             return "it requires a client certificate from a CA that it trusts (--cert FILE --key FILE)"
-        return f"failed the TLS handshake ({reason})" if reason not in _NOT_TLS else "does not speak TLS"
+        return f"failed the TLS handshake ({reason})" if reason not in _NOT_TLS_REASONS else "does not speak TLS"
     code = error.verify_code
-    if code in _UNKNOWN_CA:
+    if code in _UNKNOWN_CA_CODES:
         return "its certificate is signed by a CA that is not trusted here (--ca-file FILE names one)"
-    if code in _OTHER_HOST:
+    if code in _HOST_MISMATCH_CODES:
         return "its certificate is for another host (--tls-server-name NAME sets the expected one)"
     if code == _EXPIRED:
         return "its certificate has expired"

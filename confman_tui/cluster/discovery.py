@@ -57,17 +57,17 @@ async def read_membership(
     """
     if not isinstance(client.system, ListsMembers):
         return Membership.assumed(endpoints)
-    reports = await asyncio.gather(*(_query(client, url, timeout_s) for url in endpoints))
-    membership = _combine(reports)
+    reports = await asyncio.gather(*(_query_endpoint(client, url, timeout_s) for url in endpoints))
+    membership = _membership_from_reports(reports)
     if not discover:
         return membership
     candidates = discoverable(membership) | _guess_urls_on_same_port(membership)
-    for report in await asyncio.gather(*(_query(client, url, timeout_s) for url in candidates)):
+    for report in await asyncio.gather(*(_query_endpoint(client, url, timeout_s) for url in candidates)):
         member = candidates[report.endpoint]
         # An advertised URL counts even while its member is down, but not if something else responds there.
         if report.raft_id == member.raft_id or (report.status is None and member.client_urls):
             reports.append(report)
-    return _combine(reports)
+    return _membership_from_reports(reports)
 
 
 def discoverable(membership: Membership) -> dict[str, Member]:
@@ -98,7 +98,7 @@ def _is_usable(url: str, endpoints: Sequence[str]) -> bool:
     return not (downgrade or misleading or url in endpoints)
 
 
-async def _query(client: ClusterClient, endpoint: str, timeout_s: float) -> _EndpointReport:
+async def _query_endpoint(client: ClusterClient, endpoint: str, timeout_s: float) -> _EndpointReport:
     report = _EndpointReport(endpoint)
     try:
         async with asyncio.timeout(timeout_s):
@@ -126,8 +126,8 @@ async def _is_balancer(client: ClusterClient, report: _EndpointReport) -> bool:
     return any(isinstance(status, Status) and status.member != report.raft_id for status in statuses)
 
 
-def _combine(reports: Sequence[_EndpointReport]) -> Membership:
-    _refuse_mixed(reports)
+def _membership_from_reports(reports: Sequence[_EndpointReport]) -> Membership:
+    _refuse_mixed_clusters(reports)
     endpoints = [report.endpoint for report in reports]
     balancers = tuple(report.endpoint for report in reports if report.balancer)
     proxies = (*(report.endpoint for report in reports if report.status and report.status.proxy), *balancers)
@@ -145,7 +145,7 @@ def _freshness(report: _EndpointReport) -> tuple[int, ...]:
     return (report.listed is not None, status.ready, status.term or 0, status.leads) if status else ()
 
 
-def _refuse_mixed(reports: Sequence[_EndpointReport]) -> None:
+def _refuse_mixed_clusters(reports: Sequence[_EndpointReport]) -> None:
     for one, other in combinations(reports, 2):
         if one.identity and other.identity and one.identity.isdisjoint(other.identity):
             raise MixedClustersError(f"{one} and {other} belong to different clusters: list members of one cluster")

@@ -27,7 +27,7 @@ _FIRST_HEARTBEATS_S = 0.5
 """Polls sent before a new leader's first heartbeats can have arrived don't count against it."""
 _TERM_RESET_AFTER_S = 1.0
 """How long a majority (but not all nodes) must report lower terms before terms count as reset."""
-ELECTED_S = 3.0
+MAX_ELECTION_TO_SERVING_S = 3.0
 """An elected node serves within this time, so a node that still follows after it is not the leader."""
 _MAX_STALE_CLAIM_S = 0.5
 """A leader that came back may name its successor while it still claims to lead, but not for this long."""
@@ -51,9 +51,9 @@ class ClusterRecord:
         self.proven_term = -1
         """The highest term with a claim, a named leader or a majority. No leader of a lower term can serve."""
         self.proven_since = 0.0
-        self._proven_until = 0.0
+        self._proof_received_at = 0.0
         """When the response came that proved `proven_term`."""
-        self._lower_since: float | None = None
+        self._lower_terms_since: float | None = None
         self.leader: str | None = None
         self.leader_term = -1
         self.leader_since = 0.0
@@ -76,7 +76,7 @@ class ClusterRecord:
         for node in self.nodes.values():
             self._rename_leader_of(node)
 
-    def _named_by(self, node: NodeRecord) -> str | None:
+    def _leader_named_by(self, node: NodeRecord) -> str | None:
         leader = node.leader_id
         if leader is None or node.raft_id is None or "://" in leader:
             return self.names.match(leader) or leader
@@ -87,7 +87,7 @@ class ClusterRecord:
 
     def _rename_leader_of(self, node: NodeRecord) -> None:
         if node.responding:
-            node.named_leader = self._named_by(node)
+            node.named_leader = self._leader_named_by(node)
             node.named_leader_and_term, node.view = (
                 (node.named_leader, node.term),
                 replace(node.view, names_leader=node.named_leader),
@@ -112,7 +112,7 @@ class ClusterRecord:
             return False
         node.last_dropped_poll, node.consecutive_drops = None, 0
         self.proven_since = min(self.proven_since, poll.sent)
-        self._proven_until = min(self._proven_until, poll.sent)
+        self._proof_received_at = min(self._proof_received_at, poll.sent)
         self.leader_since = min(self.leader_since, poll.sent)
         node.named_since = min(node.named_since, poll.sent)
         return True
@@ -162,7 +162,7 @@ class ClusterRecord:
             reached, node.term if node.claims_leadership or (node.ready and node.named_leader is not None) else -1
         )
         if proven > self.proven_term:
-            self.proven_term, self.proven_since, self._proven_until = proven, poll.sent, poll.answered
+            self.proven_term, self.proven_since, self._proof_received_at = proven, poll.sent, poll.answered
         return forgotten
 
     def _take_names(self, node: NodeRecord, poll: Poll) -> None:
@@ -179,18 +179,21 @@ class ClusterRecord:
             lasting = node.claimed_term == node.term and poll.sent - node.claim_since > _MAX_STALE_CLAIM_S
             if lasting or names.match(poll.leader) is None:
                 # With crossed tunnels, the node at that address follows "itself" for longer than any elected one.
-                there, needed_s = self.nodes.get(poll.leader), 0.0 if names.has_swapped_addresses else ELECTED_S
+                there, needed_s = (
+                    self.nodes.get(poll.leader),
+                    0.0 if names.has_swapped_addresses else MAX_ELECTION_TO_SERVING_S,
+                )
                 follows = (
                     there is not None
                     and not there.claims_leadership
                     and there.named_leader_and_term == (there.url, node.term)
                 )
                 names.learn(poll.leader, node.url, sure=follows and poll.sent - node.claim_since > needed_s)
-        node.named_leader = self._named_by(node)
+        node.named_leader = self._leader_named_by(node)
         if node.named_leader_and_term != (node.named_leader, node.term):
             node.named_leader_and_term, node.named_since = (node.named_leader, node.term), poll.sent
         follows_itself = node.named_leader == node.url and not node.claims_leadership
-        if poll.leader is not None and follows_itself and poll.sent - node.named_since > ELECTED_S:
+        if poll.leader is not None and follows_itself and poll.sent - node.named_since > MAX_ELECTION_TO_SERVING_S:
             names.reject_guess(poll.leader)
             node.named_leader = names.match(poll.leader) or poll.leader
 
@@ -208,16 +211,20 @@ class ClusterRecord:
         """Return whether a majority, polled after a higher term was proven, reports lower terms."""
         servers = [one for one in self.nodes.values() if not one.proxy and one.url not in self.membership.removed]
         lower = [
-            one for one in servers if one.term < self.proven_term and one.responded_to_poll_after(self._proven_until)
+            one
+            for one in servers
+            if one.term < self.proven_term and one.responded_to_poll_after(self._proof_received_at)
         ]
         if len(lower) < quorum_of(len(servers)):
-            self._lower_since = None
+            self._lower_terms_since = None
             return False
-        self._lower_since = poll.sent if self._lower_since is None else min(self._lower_since, poll.sent)
-        return len(lower) == len(servers) or poll.sent - self._lower_since >= _TERM_RESET_AFTER_S
+        self._lower_terms_since = (
+            poll.sent if self._lower_terms_since is None else min(self._lower_terms_since, poll.sent)
+        )
+        return len(lower) == len(servers) or poll.sent - self._lower_terms_since >= _TERM_RESET_AFTER_S
 
     def _forget_terms(self) -> None:
-        over, self._all_were_down, self._lower_since = self.proven_term, False, None
+        over, self._all_were_down, self._lower_terms_since = self.proven_term, False, None
         self.proven_term, self.term = -1, None
         for node in self.nodes.values():
             anew = node.term < over

@@ -31,7 +31,7 @@ from confman_tui.settings.values import format_size
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import HTTP, UNKNOWN_CLIENT, Meaning, Request, StatusError, StatusReader, System
 
-HANDSHAKES = 3
+MAX_HANDSHAKE_ROUND_TRIPS = 3
 """Round trips that a new connection takes at most: one for TCP, two for TLS."""
 STAGGER_S = 0.004
 """The delay between the polls of two nodes, so that one node's latency excludes our work for the others."""
@@ -112,7 +112,7 @@ class _NodePoller:
         self._clock = clock
         self._deadline_s = deadline_s
         self._identify = identify
-        self._identified = float("-inf")
+        self._last_login_at = float("-inf")
         self._set_auth_headers(system.headers(""))
         self._transport = transport_for(protocol, tls if tls is not None else plain_context())
         self._connected = False
@@ -124,16 +124,16 @@ class _NodePoller:
         self._reader = self._system.status_reader()
 
     def _set_auth_headers(self, identity: Mapping[str, str]) -> None:
-        self._identity = identity
+        self._auth_headers = identity
         self._requests: dict[tuple[str, bytes | None], httpx.Request] = {}
 
     async def _send(self, asked: Request) -> tuple[int, bytes]:
         if (request := self._requests.get(asked[1:3])) is None:
-            headers = {**self._identity, **asked.headers, "Connection": "keep-alive"}
+            headers = {**self._auth_headers, **asked.headers, "Connection": "keep-alive"}
             request = httpx.Request(asked.method, self._node + asked.path, content=asked.body, headers=headers)
             self._requests[asked[1:3]] = request
         limit_s, began = (
-            self._deadline_s * (1 + HANDSHAKES * (self._slow_to_connect and not self._connected)),
+            self._deadline_s * (1 + MAX_HANDSHAKE_ROUND_TRIPS * (self._slow_to_connect and not self._connected)),
             self._clock(),
         )
         try:
@@ -158,7 +158,7 @@ class _NodePoller:
                 if self._slow_to_connect and not was_connected and received - asked > self._deadline_s:
                     sent = received  # a response counts for its time of sending: repeat, now that we are connected
                     continue
-                self._slow_to_connect = (received - asked) * 2 * HANDSHAKES > self._deadline_s
+                self._slow_to_connect = (received - asked) * 2 * MAX_HANDSHAKE_ROUND_TRIPS > self._deadline_s
                 poll = parse_response(self._node, sent, received, status, body, reader)
         except Exception as error:
             # The error becomes the node's state: if the poller ended, the node would no longer be watched.
@@ -173,11 +173,11 @@ class _NodePoller:
             return Poll(self._node, sent, self._clock(), kind, detail=detail, requests=requests)
         # only a node that is this system, and requires a login, gets the key or a token
         wanted = poll.kind is PollKind.WRONG and self._system.outcome(status, body).meaning in UNKNOWN_CLIENT
-        if wanted and self._identify is not None and sent >= self._identified + MIN_LOGIN_INTERVAL_S:
+        if wanted and self._identify is not None and sent >= self._last_login_at + MIN_LOGIN_INTERVAL_S:
             with contextlib.suppress(httpx.HTTPError, TimeoutError, ClusterError):
                 meaning = self._system.outcome(status, body).meaning
-                self._set_auth_headers(await self._identify(self._identity, self._node, meaning))
-            self._identified = self._clock()
+                self._set_auth_headers(await self._identify(self._auth_headers, self._node, meaning))
+            self._last_login_at = self._clock()
             return await self.poll()
         return poll if requests == 1 else replace(poll, requests=requests)
 

@@ -24,7 +24,7 @@ LATE_POLL_S = 0.2
 """A poll that takes longer is a sign of trouble."""
 LATE_WRITE_S = 0.2
 """A write is a sign of trouble if it takes longer than both this and `LATE_WRITE_P99_FACTOR` times the p99."""
-LATE_WRITE_TIMES = 4.0
+LATE_WRITE_P99_FACTOR = 4.0
 LATE_FIRST_WRITE_S = 1.0
 """Replaces `LATE_WRITE_S` while the cluster's write latency is not known yet."""
 
@@ -34,7 +34,7 @@ def late_write_s(p99_s: float | None) -> float:
 
     A fixed limit would keep a slow cluster in fast mode, whose probe writes slow down all writes.
     """
-    return LATE_FIRST_WRITE_S if p99_s is None else max(LATE_WRITE_S, LATE_WRITE_TIMES * p99_s)
+    return LATE_FIRST_WRITE_S if p99_s is None else max(LATE_WRITE_S, LATE_WRITE_P99_FACTOR * p99_s)
 
 
 @dataclass(frozen=True, slots=True)

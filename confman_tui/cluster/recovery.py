@@ -14,7 +14,7 @@ RECOVERED_SHARE = 0.9
 BASELINE_S = 5.0
 """The rate before an outage is the mean over this time, or since the last load change or election."""
 MIN_BASELINE_S = 1.0
-WRITES_PER_SPAN = 10
+MIN_WRITES_PER_MEASUREMENT = 10
 MAX_SPAN_S = 5.0
 
 
@@ -30,7 +30,7 @@ def rate_before(history: AckHistory, outage: float, steady_since: float) -> floa
 
 def measuring_span_s(rate: float) -> float:
     """Return the seconds over which throughput is measured at this write rate."""
-    return min(max(1.0, WRITES_PER_SPAN / rate), MAX_SPAN_S)
+    return min(max(1.0, MIN_WRITES_PER_MEASUREMENT / rate), MAX_SPAN_S)
 
 
 def recovered_at(history: AckHistory, first_write: float, rate: float, known_until: float) -> float | None:

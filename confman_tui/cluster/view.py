@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.clients.node_names import short_names
-from confman_tui.cluster.leadership import ELECTED_S, ClusterRecord
+from confman_tui.cluster.leadership import MAX_ELECTION_TO_SERVING_S, ClusterRecord
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_record import NodeRecord
 from confman_tui.cluster.states import FAILED_STATES, ClusterView, Fact, FactKind, NodeState, Poll, PollKind
@@ -27,16 +27,16 @@ class ViewMachine:
 
     def __init__(self, nodes: Membership | Sequence[str]) -> None:
         """``nodes`` is the membership, or the endpoints of all voters."""
-        self._known = ClusterRecord(nodes if isinstance(nodes, Membership) else Membership.assumed(nodes))
-        self.names = self._known.names
+        self._record = ClusterRecord(nodes if isinstance(nodes, Membership) else Membership.assumed(nodes))
+        self.names = self._record.names
         """Maps the nodes' names for each other to endpoints."""
-        self._short = short_names(self._known.nodes)
-        self._elected: set[tuple[str, int]] = set()
-        self._split: set[tuple[str, int]] = set()
-        self._stale: set[str] = set()
-        self._elsewhere: tuple[str | None, float] = (None, 0.0)
+        self._short_names = short_names(self._record.nodes)
+        self._reported_elections: set[tuple[str, int]] = set()
+        self._reported_split_claims: set[tuple[str, int]] = set()
+        self._reported_stale_leaders: set[str] = set()
+        self._unconfigured_leader: tuple[str | None, float] = (None, 0.0)
         """The leader that is none of the configured nodes, and since when all name it."""
-        self._reported_elsewhere: str | None = None
+        self._reported_unconfigured: str | None = None
         self._has_terms = False
         self._agreed = False
         self._agreed_on: str | None = None
@@ -44,27 +44,27 @@ class ViewMachine:
         self._facts: list[Fact] = []
         self.changed = False
         """Whether the last poll changed the leader, a term or a state; latencies don't count."""
-        self._shown = self._visible_state()
+        self._last_visible_state = self._visible_state()
 
     def _visible_state(self) -> tuple[object, ...]:
-        known = self._known
+        known = self._record
         views = (node.view for node in known.nodes.values())
         return known.membership, known.leader, known.term, *((view.state, view.term) for view in views)
 
     @property
     def membership(self) -> Membership:
         """The membership. A new value affects the nodes' states from the next poll on."""
-        return self._known.membership
+        return self._record.membership
 
     @membership.setter
     def membership(self, membership: Membership) -> None:
-        self._known.set_membership(membership)
-        self._short = short_names(membership.endpoints)
+        self._record.set_membership(membership)
+        self._short_names = short_names(membership.endpoints)
 
     @property
     def last_led_at(self) -> float | None:
         """When a poll last showed the current or last leader leading; None before the first leader."""
-        return self._known.last_led_at
+        return self._record.last_led_at
 
     @property
     def agreed_on(self) -> str | None:
@@ -78,10 +78,10 @@ class ViewMachine:
     @property
     def leader_term(self) -> int | None:
         """The term of the present leader. `ClusterView.term` may be higher, if a node starts elections alone."""
-        return self._known.leader_term if self._known.leader is not None and self._has_terms else None
+        return self._record.leader_term if self._record.leader is not None and self._has_terms else None
 
     def view(self, at: float) -> ClusterView:
-        known = self._known
+        known = self._record
         since = known.leader_since if known.leader is not None else None
         views = tuple(node.view for node in known.nodes.values())
         membership = known.membership if known.membership.reported or known.membership.unreadable else None
@@ -89,7 +89,7 @@ class ViewMachine:
 
     def apply(self, poll: Poll) -> tuple[Fact, ...]:
         """Process a poll and return its changes in causal order. Ignores unknown nodes and stale or premature polls."""
-        known = self._known
+        known = self._record
         self.changed = False
         if poll.node not in known.nodes or not known.in_order(poll) or known.premature(poll):
             return ()
@@ -101,8 +101,8 @@ class ViewMachine:
         uncertainty_s = max(0.0, poll.sent - node.poll.sent) if node.poll is not None else 0.0
         term, leader, leader_term, last_good = known.term, known.leader, known.leader_term, known.last_led_at
         if known.take(poll):
-            self._elected.clear()
-            self._split.clear()
+            self._reported_elections.clear()
+            self._reported_split_claims.clear()
             for one in () if self._has_terms else known.nodes.values():
                 one.void_term = None
         self._note_response(node, poll, uncertainty_s)
@@ -120,8 +120,8 @@ class ViewMachine:
         self._note_claims(node, poll, uncertainty_s)
         self._note_agreement(poll, uncertainty_s)
         self._note_unconfigured_leader(poll)
-        before, self._shown = self._shown, self._visible_state()
-        self.changed = self._shown != before
+        before, self._last_visible_state = self._last_visible_state, self._visible_state()
+        self.changed = self._last_visible_state != before
         return tuple(self._facts)
 
     def _emit(
@@ -131,7 +131,7 @@ class ViewMachine:
         self._facts.append(Fact(kind, poll.sent, node, term, detail, uncertainty_s, poll.answered))
 
     def _name(self, node: str | None) -> str:
-        return "nobody" if node is None else self._short.get(node, node)
+        return "nobody" if node is None else self._short_names.get(node, node)
 
     def _note_response(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
         before = node.view.state
@@ -149,12 +149,12 @@ class ViewMachine:
                 self._emit(FactKind.NODE_BACK, poll, uncertainty_s, node.url, poll.term)
             return
         node.view = replace(node.view, ready=False, detail=poll.detail)
-        fact = _FAILURE_FACTS.get(self._known.state(node))
+        fact = _FAILURE_FACTS.get(self._record.state(node))
         if fact is not None and fact is not _FAILURE_FACTS.get(before):
             self._emit(fact, poll, uncertainty_s, node.url, node.view.term, poll.detail)
 
     def _why_lost(self, node: NodeRecord) -> str:
-        poll, known = node.poll, self._known
+        poll, known = node.poll, self._record
         if poll is None or poll.kind is not PollKind.ANSWER:
             return poll.detail if poll is not None else ""
         if known.claims_to_lead(node):
@@ -172,7 +172,7 @@ class ViewMachine:
         )
 
     def _update_states(self, polled: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
-        known = self._known
+        known = self._record
         if known.leads_or_is_elected(polled):
             polled.not_leading_since = None
         elif polled.not_leading_since is None or polled.not_leading_since > poll.sent:
@@ -191,9 +191,9 @@ class ViewMachine:
                 self._emit(FactKind.FORMER_LEADER, poll, own, node.url, node.term, "names itself")
 
     def _note_elected(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
-        known, term = self._known, node.term
+        known, term = self._record, node.term
         named = known.nodes.get(node.named_leader or "")
-        if named is None or not node.responding or term != known.term or (named.url, term) in self._elected:
+        if named is None or not node.responding or term != known.term or (named.url, term) in self._reported_elections:
             return
         if named.led_term == term or (known.leader is not None and known.leader_term >= term):
             return
@@ -208,29 +208,29 @@ class ViewMachine:
             if named.url == known.last_leader or not polled or not node.ready:
                 return
             how = f"named by {self._name(node.url)}"
-        self._elected.add((named.url, term))
+        self._reported_elections.add((named.url, term))
         self._emit(FactKind.ELECTED, poll, uncertainty_s, named.url, term, how)
 
     def _note_claims(self, polled: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
         """Emit facts for nodes that claim to lead but don't: two in the same term, or one of an older term."""
-        known = self._known
+        known = self._record
         for node in known.nodes.values():
             if node.view.state is not NodeState.STALE_LEADER or node.poll is None:
-                self._stale.discard(node.url)
+                self._reported_stale_leaders.discard(node.url)
                 continue
             own = uncertainty_s if node is polled else 0.0
             if known.leader is not None and node.term == known.leader_term and self._has_terms:
-                if (node.url, node.term) not in self._split:
-                    self._split.add((node.url, node.term))
+                if (node.url, node.term) not in self._reported_split_claims:
+                    self._reported_split_claims.add((node.url, node.term))
                     other = f"{self._name(known.leader)} leads this term"
                     self._emit(FactKind.SPLIT_CLAIM, poll, own, node.url, node.term, other)
-                self._stale.add(node.url)
-            elif node.url not in self._stale:
+                self._reported_stale_leaders.add(node.url)
+            elif node.url not in self._reported_stale_leaders:
                 superseded = node.term < known.proven_term
                 # The poll was sent before the higher term was known, so the response does not contradict that term.
                 if superseded and node.poll.sent <= known.proven_since:
                     continue
-                self._stale.add(node.url)
+                self._reported_stale_leaders.add(node.url)
                 against = f"term {known.proven_term} has begun" if superseded else "others name another leader"
                 if not superseded and known.lacks_majority(node):
                     against = "no majority follows it"
@@ -238,18 +238,21 @@ class ViewMachine:
 
     def _note_unconfigured_leader(self, poll: Poll) -> None:
         """Emit a fact for a leader at an unconfigured address, after a wait: a newly elected node can look the same."""
-        if self._known.leader is not None:
-            self._elsewhere, self._reported_elsewhere = (None, 0.0), None
+        if self._record.leader is not None:
+            self._unconfigured_leader, self._reported_unconfigured = (None, 0.0), None
             return
         named = self.view(poll.sent).unconfigured_leader
-        if named != self._elsewhere[0]:
-            self._elsewhere = (named, poll.sent)
-        elif named not in (None, self._reported_elsewhere) and poll.sent - self._elsewhere[1] > ELECTED_S:
-            self._reported_elsewhere = named
-            self._emit(FactKind.LEADER_ELSEWHERE, poll, 0.0, None, self._known.term, named or "")
+        if named != self._unconfigured_leader[0]:
+            self._unconfigured_leader = (named, poll.sent)
+        elif (
+            named not in (None, self._reported_unconfigured)
+            and poll.sent - self._unconfigured_leader[1] > MAX_ELECTION_TO_SERVING_S
+        ):
+            self._reported_unconfigured = named
+            self._emit(FactKind.LEADER_ELSEWHERE, poll, 0.0, None, self._record.term, named or "")
 
     def _note_agreement(self, poll: Poll, uncertainty_s: float) -> None:
-        known = self._known
+        known = self._record
         live = [node for node in known.nodes.values() if node.responding and not node.proxy]
         named = {(node.named_leader if node.ready else None, node.term) for node in live}
         on, term = next(iter(named)) if len(named) == 1 else (None, -1)

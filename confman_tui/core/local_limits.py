@@ -11,7 +11,7 @@ from enum import StrEnum
 
 from confman_tui.core.errors import EXIT_CRASH, EXIT_USAGE, ExitReason
 
-_MAX_CAUSES = 50
+_MAX_CHAINED_EXCEPTIONS = 50
 
 
 class LocalLimit(StrEnum):
@@ -26,7 +26,7 @@ class LocalLimit(StrEnum):
     PERMISSION = "not allowed to connect"
 
 
-_BY_ERRNO = {
+_LIMIT_BY_ERRNO = {
     errno.EMFILE: LocalLimit.FILES,
     errno.ENFILE: LocalLimit.FILES,
     errno.EADDRNOTAVAIL: LocalLimit.PORTS,
@@ -43,7 +43,7 @@ _LIMIT_TO_RAISE = {
     LocalLimit.FILES: "`ulimit -n` to 1024 or more",
     LocalLimit.MEMORY: "`ulimit -v`, or the container's limit of memory",
 }
-_BY_RESOLVER = {socket.EAI_AGAIN: LocalLimit.NAMES, socket.EAI_MEMORY: LocalLimit.MEMORY}
+_LIMIT_BY_DNS_ERROR = {socket.EAI_AGAIN: LocalLimit.NAMES, socket.EAI_MEMORY: LocalLimit.MEMORY}
 
 
 def local_limit_of(error: BaseException) -> LocalLimit | None:
@@ -60,7 +60,7 @@ def local_limit_of(error: BaseException) -> LocalLimit | None:
             return LocalLimit.THREADS
         # the numbers of TLS errors are OpenSSL's
         if isinstance(cause, OSError) and cause.errno is not None and not isinstance(cause, ssl.SSLError):
-            found = (_BY_RESOLVER if isinstance(cause, socket.gaierror) else _BY_ERRNO).get(cause.errno)
+            found = (_LIMIT_BY_DNS_ERROR if isinstance(cause, socket.gaierror) else _LIMIT_BY_ERRNO).get(cause.errno)
             if found is not None and not (refused and found in (LocalLimit.PORTS, LocalLimit.NETWORK)):
                 return found
     return None
@@ -69,7 +69,7 @@ def local_limit_of(error: BaseException) -> LocalLimit | None:
 def error_chain(error: BaseException) -> Iterator[BaseException]:
     pending: list[BaseException | None] = [error]
     seen: set[int] = set()
-    while pending and len(seen) < _MAX_CAUSES:
+    while pending and len(seen) < _MAX_CHAINED_EXCEPTIONS:
         current = pending.pop()
         if current is None or id(current) in seen:
             continue

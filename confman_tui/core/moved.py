@@ -71,12 +71,13 @@ __main__: FOR_OTHERS>core.environment.FOREIGN_PREFIXES ONE_LINE>core.environment
 checks.counters: count_in>parse_count
 checks.durability.finding: broken_words>violations_text
 checks.durability.late > checks.durability.late_phantoms: LateReading>LatePhantomResult LateWrites>RefusedWrites
-checks.durability.node_reader: Reader>EntryReader LISTING_BYTES>MAX_LISTING_BYTES REPORT_EVERY>KEYS_PER_PROGRESS_REPORT
-  PAUSES_S>RETRY_DELAYS_S
+checks.durability.node_reader: Reader>EntryReader LISTING_BYTES>MAX_LISTING_BYTES
+  LISTED_PER_READ>LISTED_ENTRIES_PER_READ REPORT_EVERY>KEYS_PER_PROGRESS_REPORT PAUSES_S>RETRY_DELAYS_S
 checks.durability.rules: Demand>KeyExpectation demand>expectation_of Fate>WriteFate fate_of>write_fate
   BROKEN_KEPT>MAX_LISTED_KEYS
 checks.durability.slices: paced>cooperatively choose>sample_writes SLICE_KEYS>MAX_SLICE_KEYS CHUNK>ITEMS_PER_YIELD
 checks.durability.verification: Standing>CatchUpStatus
+checks.end_state: UNRECOVERED_S>MIN_FINAL_OUTAGE_S
 checks.fault_context: after_fault>after_fault_text
 checks.leases: Ending>LeaseLoss
 checks.reads.availability: Stretch>Period
@@ -103,11 +104,13 @@ clients.http_failures: plain>printable_line GATEWAY>PROXY_ERROR_STATUSES
 clients.leader_requests: PATIENCE_S>STALL_TIMEOUT_S
 clients.light_transport: MOST_BYTES>MAX_BODY_BYTES FRAME_BYTES>MAX_FRAMING_BYTES
 clients.metrics.exposition: MOST_LINES>MAX_LINES LINE_CHARACTERS>MAX_LINE_CHARS LARGEST>MAX_COUNT
+clients.metrics.health: WINDOW_S>FSYNC_WINDOW_S
 clients.node_names: MOST_OTHERS>MAX_ALIASES
 clients.policy: Step>NextAction Refusal>LoginRefusal Call>RequestPolicy
 clients.protocols > clients.discovery.protocols: Served>EtcdProtocolSupport
 clients.redirects: cleaned>format_location FOLLOWED>FOLLOWED_STATUSES OTHERS>UNSAFE_STATUSES NO_OTHERS>NO_ALIASES
 clients.stopping: LETS_GO_WITHIN_S>CANCEL_TIMEOUT_S
+clients.tls: MACHINE_CAS>DEFAULT_TLS_OPTIONS
 cluster.attribution > cluster.election_analysis.attribution
 cluster.caught_up: Behind>LaggingNode CatchUp>CatchUpTracker awaited>nodes_to_wait_for
   DOWN_FOR_GOOD_S>GIVE_UP_AFTER_DOWN_S
@@ -120,19 +123,21 @@ cluster.election_cause > cluster.election_analysis.cause: Answers>RecentResponse
 cluster.election_meter > cluster.election_analysis.meter
 cluster.faults > faults
 cluster.health.progress: RATE_OVER_S>MIN_RATE_PERIOD_S
+cluster.leadership: ELECTED_S>MAX_ELECTION_TO_SERVING_S
 cluster.light_transport > clients.light_transport
 cluster.member_changes: changes>membership_changes
 cluster.metrics.history: KEPT>MAX_SPANS_PER_NODE
 cluster.observer > observer
 cluster.open_election > cluster.election_analysis.open_election: Step>ElectionStep
-cluster.polling: parse_answer>parse_response IDENTIFY_EVERY_S>MIN_LOGIN_INTERVAL_S
+cluster.polling: parse_answer>parse_response HANDSHAKES>MAX_HANDSHAKE_ROUND_TRIPS IDENTIFY_EVERY_S>MIN_LOGIN_INTERVAL_S
 cluster.recovery: span_of>measuring_span_s back_at>recovered_at BEFORE_S>BASELINE_S LEAST_BEFORE_S>MIN_BASELINE_S
-  EXPECTED_WRITES>WRITES_PER_SPAN MOST_SPAN_S>MAX_SPAN_S
+  EXPECTED_WRITES>MIN_WRITES_PER_MEASUREMENT MOST_SPAN_S>MAX_SPAN_S
 cluster.states: WELL_STATES>HEALTHY_STATES NO_ANSWER_STATES>NO_RESPONSE_STATES STATE_WORDS>STATE_TEXT
 cluster.transfer > cluster.election_analysis.transfer: WITHIN_S>MAX_TRANSFER_S
 cluster.unlisted_leader: witness>follower_of_unlisted_leader
 cluster.watch_mode > cluster.polling_mode: WatchMode>PollingMode agrees>all_follow_leader
   DEFAULT_POLL_ALERT_S>DEFAULT_FAST_POLL_S PROBE_ALERT_S>FAST_PROBE_S WELL_FOR_S>HEALTHY_FOR_S
+  LATE_WRITE_TIMES>LATE_WRITE_P99_FACTOR
 cluster.watched > cluster.watch_summary: Watched>WatchSummary
 core.child_process.inside: keep_output_for_messages>reserve_stdout_for_messages
 core.child_process.pipes: line_of>encode_message MessageCutter>MessageDecoder CHUNK>READ_BYTES
@@ -180,14 +185,14 @@ demo.processes: Node>demo.processes.node_processes.NodeProcess Processes>demo.pr
 demo.pysyncobj_hacks > demo.raft.pysyncobj_hacks: use>install_storage
 demo.raft: RaftNode>demo.raft.node.RaftNode log>demo.raft.node.log HEARTBEAT_S>demo.raft.node.DEFAULT_HEARTBEAT_S
   MESSAGE_BYTES>demo.raft.node.BATCH_BYTES JOURNAL_BYTES>demo.raft.node.COMPACT_AT_JOURNAL_BYTES
-  STALL_S>demo.raft.node.STALL_S
+  STALL_S>demo.raft.node.STALL_THRESHOLD_S
 demo.raft_model > demo.raft.values: GapError>LogGapError
 demo.reads > demo.raft.read_barrier
 demo.remover > demo.processes.remover: TRIES>MAX_ATTEMPTS EVERY_S>RETRY_INTERVAL_S
 demo.resource > demo.server.resource: Call>AsgiRequest BODY_LIMIT>MAX_BODY_BYTES KEYS>API_KEYS
 demo.server: run>demo.server.runner.run log>demo.server.runner.log BACKLOG>demo.server.runner.BACKLOG
   KEEP_ALIVE_S>demo.server.runner.KEEP_ALIVE_S FOLDER_WAIT_S>demo.server.runner.FOLDER_WAIT_S
-demo.snapshot > demo.storage.snapshot: slices>row_slices
+demo.snapshot > demo.storage.snapshot: slices>row_slices PART_BYTES>TRANSFER_CHUNK_BYTES RETRY_S>RETRY_INTERVAL_S
 demo.snapshot_file > demo.storage.snapshot_file: Writer>SnapshotWriter Reader>SnapshotReader
 demo.storage: Storage>demo.storage.startup.Storage open_storage>demo.storage.startup.open_storage
   align_journal>demo.storage.startup.align_journal SNAPSHOT>demo.storage.startup.SNAPSHOT
@@ -208,7 +213,7 @@ faults.return_meter > faults.recovery_timer: ReturnMeter>RecoveryTimer AFTER_S>A
   LASTING_S>DIP_GRACE_S
 faults.throughput_dip: LEAST_DEVIATIONS>MIN_STANDARD_DEVIATIONS
 faults.users_nodes > faults.external_nodes: UsersNodes>ExternalNodes PREPARED_S>LOOKUP_VALID_S
-headless: TOPIC_WORDS>TOPIC_PREFIXES UNITS>PROGRESS_UNITS WARMING>WARMUP_LABEL
+headless: PLAIN_EVERY_S>PLAIN_PROGRESS_INTERVAL_S TOPIC_WORDS>TOPIC_PREFIXES UNITS>PROGRESS_UNITS WARMING>WARMUP_LABEL
 history.finding: Status>FindingStatus
 history.jepsen: lines_of>jepsen_lines MOST_LINES>MAX_LINES MOST_BYTES>MAX_BYTES MOST_LINE_BYTES>MAX_LINE_BYTES
   FUNCTIONS>JEPSEN_FUNCTIONS
@@ -284,10 +289,11 @@ load.workers.sockets > load.workers.protocol.sockets: MOST_STRANGERS>MAX_UNJOINE
 load.workers.trust > load.workers.certificate_check: untrusted>first_certificate_error
 load.workers.worker: work>serve_master REPORT_S>STATS_REPORT_EVERY_S
 load.workers.worker_record > load.workers.master_side.worker_record: MasterOfIntake>MasterInterface
-load.workers.worker_run: FLUSH_S>FLUSH_EVERY_S LEAST_FLUSH_S>MIN_FLUSH_DELAY_S PULSE_S>PULSE_EVERY_S
+load.workers.worker_run: FLUSH_S>FLUSH_EVERY_S LEAST_FLUSH_S>MIN_FLUSH_DELAY_S PULSE_S>STATUS_REPORT_EVERY_S
 observer.client: MODULE>OBSERVER_MODULE UP_WITHIN_S>START_TIMEOUT_S PROBE_STOPS_WITHIN_S>PROBE_STOP_TIMEOUT_S
   REGISTERS_STOP_WITHIN_S>REGISTERS_STOP_TIMEOUT_S ENDS_WITHIN_S>EXIT_TIMEOUT_S RESTART_S>MIN_RESTART_INTERVAL_S
 observer.member_tracker: MemberWatch>MemberTracker EVERY_S>MIN_READ_INTERVAL_S EVERY_POLLS>MIN_POLLS_PER_READ
+  UNREADABLE_EVERY_S>UNREADABLE_LIST_RETRY_S
 observer.messages: BookWrites>SetWriteLogging BeAlert>PollFaster WatchReturn>TrackRecovery
   ReturnEnded>EndRecoveryTracking Polling>PollingStarted
 observer.process: Watch>ObserverService live>serve
@@ -299,17 +305,17 @@ observer.stream_messages: MODULE>STREAM_PROCESS_MODULE
 results.account > results.timeline.run_timeline: Account>RunTimeline led_at>elected_at Kind>IncidentKind
   Happening>Incident account_of>incidents_of member_happenings>membership_incidents happenings>cluster_incidents
   fault_words>fault_text cause_words>election_cause_text election_words>election_text stuck_words>stalled_writes_text
-  outage_words>outage_text return_words>recovery_text steps_words>recovery_steps_text cost_words>recovery_cost_text
+  outage_words>outage_text return_words>recovery_text steps_words>recovery_steps_text cost_words>recovery_impact_text
   Name>NodeNamer
-results.capacity: BACK_OFF>ELECTION_BACK_OFF
+results.capacity: BACK_OFF>MAX_SHARE_OF_ELECTION_RATE
 results.cluster_events > results.timeline.cluster_events
 results.comparison.comparability: remarks>minor_differences
 results.comparison.judging > results.comparison.significance: judged>compare_metrics
 results.comparison.metrics: LEAST>MIN_CHANGE LEAST_OF_TAIL>MIN_TAIL_CHANGE LEAST_OF_FAILURES>MIN_FAILURE_CHANGE
-  LESSER>SECONDARY_WEIGHT OF_ALL>OVERALL_LATENCIES OF_READS>READ_LATENCIES OF_WRITES>WRITE_LATENCIES
-  Figures>MetricValues
+  LESSER>SECONDARY_WEIGHT FAILED>FAILURE_RATE OF_ALL>OVERALL_LATENCIES OF_READS>READ_LATENCIES OF_WRITES>WRITE_LATENCIES
+  ELECTIONS>ELECTION_METRICS STALL>CLIENT_STALL Figures>MetricValues
 results.comparison.model: Verdict>ComparisonVerdict Unit>ComparisonUnit Method>SignificanceTest Metric>ComparedMetric
-results.comparison.table: opening>intro_lines
+results.comparison.table: opening>intro_lines NOT_COMPARABLE>NOT_COMPARABLE_WARNING
 results.comparison.words > results.comparison.text: metric_words>metric_with_unit figure>format_value
   change_words>change_text interval_words>interval_text side_words>side_text worse_words>worse_metrics_text
   UNIT_WORDS>DISPLAY_UNITS ABOUT>LEGEND
@@ -320,8 +326,9 @@ results.files.environment: circumstances>environment_document
 results.files.event_lines: EventLine>RawEventLine Header>EventLogHeader FORMAT>FORMAT_VERSION GZIP>GZIP_WBITS
   MOST_FILE_BYTES>MAX_FILE_BYTES MOST_PLAIN_BYTES>MAX_UNPACKED_BYTES MOST_LINE_BYTES>MAX_LINE_BYTES
   LATEST>MAX_EVENT_TIME
-results.files.formats: DAMAGE>INVALID_DOCUMENT_ERRORS
-results.files.history_file: truncation>truncation_finding
+results.files.formats: is_other_document>is_wrong_schema_error DAMAGE>INVALID_DOCUMENT_ERRORS
+results.files.history_file: truncation>truncation_finding HISTORY>HISTORY_FILE_NAME CHECK>HISTORY_CHECK
+results.files.locust_stats: SUFFIX>STATS_FILE_SUFFIX
 results.files.output_folder: keep_rights>copy_permissions
 results.files.return_files > results.files.recovery_files: return_document>recovery_document
   return_fields>recovery_fields write_returns>write_recoveries
@@ -329,10 +336,11 @@ results.files.series_files: ENDINGS>SERIES_SUFFIXES
 results.files.timeline_csv: bound_mark>generator_bound_mark window_mark>downtime_mark
 results.files.timeline_rows: MOST_ROWS>MAX_ROWS
 results.findings: Ended>AnyResult
-results.formatting: sensible>three_digits asked>format_target_rate
+results.formatting: sensible>three_digits short_node>node_display_name wrapped>wrap_for_terminal
+  asked>format_target_rate
 results.graphs.model: Unit>AxisUnit
 results.graphs.over_time: MOST_APART_S>MAX_GAP_S
-results.headline: opening>verdict_prefix figures_of>headline_texts
+results.headline: opening>verdict_prefix figures_of>headline_texts TONES>TONE_BY_STATE
 results.late_phantoms: late_words>late_phantoms_text late_reason>late_phantoms_reason
   verdict_with_late>verification_with_phantoms result_with_late>result_with_phantoms
   series_with_late>series_with_phantoms drill_with_late>drill_with_phantoms
@@ -344,55 +352,62 @@ results.reports.drawing: Picture>SvgChart picture>draw_graph lanes>draw_lanes
 results.reports.markdown: MOST_BYTES>MAX_BYTES
 results.reports.model: Fact>SummaryTile
 results.reports.story > results.reports.chart_data: Story>TimeChartData story_of>time_chart_data
-  MOST_ROWS_DRAWN>MAX_ROWS_DRAWN
+  node_class>node_css_class MOST_ROWS_DRAWN>MAX_ROWS_DRAWN
 results.reports.svg: QUIET>GRID_COLOUR
 results.reports.time_pictures: over_time>time_charts MOST_DRAWN>MAX_ELECTIONS_DRAWN
-results.reports.writing: reports_of_this_program>write_reports_for_own_runs
+results.reports.writing: reports_of_this_program>write_reports_for_own_runs STEP_SUMMARY>STEP_SUMMARY_VARIABLE
 results.roles > results.timeline.roles: LeaderChange>LeadershipStart MOST_KEPT>MAX_RECORDS
-results.statistics.curve: Line>LinearFit line_through>fit_line LEAST_POINTS>MIN_KNEE_POINTS LEAST_BEND>MIN_BEND
+results.statistics.curve: Line>LinearFit line_through>fit_line LEAST_POINTS>MIN_KNEE_POINTS LEAST_BEND>MIN_KNEE_DISTANCE
 results.statistics.drill_rounds: figures_of>round_metrics restarted>restart_progress summary_of>drill_metric_texts
-  LASTING>DURATIONS BACK_STEPS>RECOVERY_STEPS
+  spread_rows>statistic_names_to_show SINCE_FAULT>TIMES_SINCE_FAULT LASTING>DURATION_METRICS BACK_STEPS>RECOVERY_STEPS
 results.statistics.joint_test: Measured>MetricSamples can_differ>has_enough_runs chances_together>adjusted_p_values
 results.statistics.opening > results.statistics.first_seconds: opening_matters>first_seconds_differ
 results.statistics.repeats: combined>merge_repeats added_verdicts>merge_verifications added_reads>merge_reads_verdicts
-  typical>median_of MOST_BROKEN_KEYS>MAX_BROKEN_KEYS
+  typical>median_of MOST_BROKEN_KEYS>MAX_LISTED_VIOLATIONS VERDICT_COUNTS>VERIFICATION_COUNT_FIELDS
 results.statistics.series_shape: whole_points>usable_points typical_rps>median_rps
+results.statistics.two_samples: t_probability>t_probability_within
 results.store.circumstances > results.store.process_info: Circumstances>RunEnvironment
-  circumstances_here>collect_environment
+  circumstances_here>collect_environment packages_of>package_versions
 results.store.early_results: take_in>migrate_early_results
 results.store.families: distinct>without_copies
 results.store.listing: shown>run_details_text shown_as_json>run_details_json kept_table>run_details_table
   FIGURES>METRIC_COLUMNS
 results.store.manifest: Watch>MonitoringInfo Cluster>ClusterInfo Figures>ManifestMetrics
   corrected>fix_legacy_drill_reason Kind>RunKind
-results.store.measured > results.store.manifest_fields: judged>outcome_fields fields_of>verdict_fields
+results.store.measured > results.store.manifest_fields: judged>verdict_fields_of_result fields_of>verdict_fields
   measured>manifest_fields_of figures_of>scenario_run_metrics series_figures>series_run_metrics
 results.store.run_store: read_judged>read_manifest_with_verdict is_under_way>is_in_progress
 results.tables.drill_table: returns_table>recovery_table
 results.tables.election_words > results.tables.election_text: term_words>term_text happened_table>incidents_table
+results.tables.health_tables: tolerance_text>failure_tolerance_text database_text>database_size_text
+  seen_findings_table>findings_history_table
 results.tables.return_words > results.tables.availability_text: unserved_words>unserved_text
-results.tables.run_tables: figure>format_measure opening_table>first_seconds_table shares_table>node_shares_table
+results.tables.run_tables: figure>format_measure opening_table>first_seconds_table spread_table>repeat_statistics_table
+  half_width>confidence_margin_text shares_table>requests_per_node_table generator_table>resource_usage_table
 results.tables.sentences: reads_words>read_routing_text away_note>unfollowed_redirects_note
   bound_line>generator_bound_line opening_line>first_seconds_line change_words>change_text
   watch_line>monitoring_load_line store_lines>system_caveat_lines READS_WORDS>READS_LABELS MEASURE_WORDS>MEASURE_LABELS
 results.tables.series_table: value_words>step_value_text verdict_of>series_metric_texts stop_words>stopped_early_text
-  slope_words>slope_text
-results.thresholds.asked > results.thresholds.selection: asked_of>configured_thresholds chosen_of>planned_scenarios
-  every_run>runnable_names
-results.thresholds.evaluation: stands>threshold_result judged>check_value final>check_final figure>threshold_value
-  election_figure>election_value judged_again>recheck_verification
+  slope_words>slope_text noise_lines>insignificant_change_lines
+results.thresholds.asked > results.thresholds.selection: asked_of>configured_thresholds for_watch>thresholds_for_watch
+  chosen_of>planned_scenarios for_run>thresholds_for_run every_run>runnable_names
+results.thresholds.evaluation: stands>threshold_result judged>check_value final>check_against_result
+  figure>threshold_value election_figure>election_value judged_again>recheck_verification
 results.thresholds.grammar: LONGEST_WINDOW_S>MAX_WINDOW_S
 results.thresholds.listing: listing>help_text
-results.thresholds.live: seconds_without_writes>downtime_durations
-results.thresholds.metrics: Of>RequestGroup COUNTED_ANYWAY>ALWAYS_KNOWN_COUNTS
+results.thresholds.live: seconds_without_writes>downtime_durations SETTLES_S>SETTLING_TIME_S
+results.thresholds.metrics: Of>RequestGroup kinds_of>operation_kinds_of CAUSES>ELECTION_CAUSES
+  COUNTED_ANYWAY>ALWAYS_KNOWN_COUNTS
 results.thresholds.objective: MOST_BEHIND>MAX_BACKLOG_SHARE
-results.thresholds.stretch > results.thresholds.request_window: Stretch>RequestWindow
+results.thresholds.stretch > results.thresholds.request_window: Stretch>RequestWindow SLACK_S>WINDOW_TOLERANCE_S
 results.thresholds.words > results.thresholds.text: value_words>format_threshold_value present_words>current_value_text
   state_words>threshold_state_text failure_words>threshold_failure_text count_words>threshold_count_text
 results.track > results.timeline.track
 results.verdict: word_of>short_reason in_order>verdict_from_reasons of_writes>durability_reasons of_trial>trial_reasons
-  of_capacity>capacity_reasons of_load>drill_load_reasons BOUND>GENERATOR_BOUND CUT_OFF>ABORTED
+  of_capacity>capacity_reasons of_load>drill_load_reasons BOUND>GENERATOR_BOUND NO_ROUND>NO_ROUND_CHECKED
+  CUT_OFF>ABORTED
 results.watch_words > results.monitoring_text: since>since_text pace_words>polling_text
+  WEEK_S>MAX_AGE_FOR_WEEKDAY_NAME_S
 session.cpu_monitor > session.monitors.cpu_monitor
 session.event_log.event_file: FLUSH_S>FLUSH_INTERVAL_S MEMBER_FLUSHES>FLUSHES_PER_GZIP_MEMBER
   MOST_WAITING>MAX_QUEUED_EVENTS
@@ -409,15 +424,20 @@ session.monitors.cpu_monitor: GeneratorWatch>GeneratorMonitor LEAD_S>READ_AHEAD_
   MOST_SEARCH_S>MAX_NODE_SEARCH_INTERVAL_S PREPARE_S>SEARCH_TIMEOUT_S SCREEN_LAG_EVERY_S>MAX_TUI_SILENCE_S
 session.monitors.election_strain: GIVEN_UP_S>METRICS_TIMEOUT_S
 session.monitors.health_monitor: EVERY_S>INTERVAL_S
-session.monitors.read_check: pace_of>register_pace EMIT_S>EMIT_INTERVAL_S QUIET_S>STALE_PERIOD_GAP_S
+session.monitors.read_check: pace_of>register_pace SLOTS_PER_SECOND>READ_COUNT_SLOTS_PER_SECOND EMIT_S>EMIT_INTERVAL_S
+  QUIET_S>STALE_PERIOD_GAP_S
 session.patience > session.shutdown_deadline: Patience>ShutdownDeadline STALLED_S>STALL_TIMEOUT_S
   HURRIED_S>HURRIED_STALL_TIMEOUT_S LOOK_S>CHECK_INTERVAL_S
 session.running.activities: BY_PERSON>BY_USER
-session.running.capacity_search: MOST_TRIALS>MAX_TRIALS MOST_ELECTIONS>MAX_ELECTIONS LEAST_WARMUP_S>MIN_WARMUP_S
+session.running.capacity_search: MOST_TRIALS>MAX_TRIALS MOST_ELECTIONS>MAX_ELECTIONS QUOTA_SHARE>MAX_FREE_QUOTA_SHARE
+  LEAST_WARMUP_S>MIN_WARMUP_S IN_FLIGHT_S>MIN_SUSTAINABLE_LATENCY_S
 session.running.changes: plan_drill>set_drill_options plan_sweep>set_sweep_sizes put_back>reset_data
-session.running.drill: with_load>with_load_verdict ALL_UP_S>NODES_UP_TIMEOUT_S
-session.running.drill_rounds: KEPT_LEADER_S>LEADER_SURVIVES_S COST_LIMIT_S>RECOVERY_COST_WAIT_S
-session.running.drill_rules: LEAST_RATE>MIN_WRITES_PER_S MOST_UNCERTAIN_S>MAX_UNCERTAINTY_S
+session.running.drill: with_load>with_load_verdict ALL_UP_S>NODES_UP_TIMEOUT_S STALL_REPORTED_S>STALL_REPORT_WAIT_S
+  LOAD_SETTLES_S>LOAD_STARTUP_S
+session.running.drill_rounds: KEPT_LEADER_S>IMPAIRED_LINK_ELECTION_WAIT_S COST_LIMIT_S>RECOVERY_COST_WAIT_S
+  DOWN_S>ROLLING_RESTART_DOWN_S
+session.running.drill_rules: too_uncertain>is_downtime_too_uncertain limit_finding>downtime_limit_finding
+  LEAST_RATE>MIN_WRITES_PER_S STEADY_SHARE>MAX_STEADY_RATE_DEVIATION MOST_UNCERTAIN_S>MAX_UNCERTAINTY_S
   UNCERTAIN_SHARE>MAX_UNCERTAINTY_SHARE LEAST_UNCERTAIN_S>ALWAYS_ALLOWED_UNCERTAINTY_S
 session.running.fault_conductor: faults_conducted>running_fault_schedule EXPECTED_S>FAST_POLLING_LEAD_S
 session.running.fault_plan: schedule_words>schedule_text
@@ -431,36 +451,44 @@ session.saving.run_keeping > session.saving.run_saver: Keeps>SavingSession RunKe
 session.saving.run_manifest: planned>manifest_fields_of_plan
 session.session: IN_FLIGHT_S>STOP_ON_QUIT_WITHIN_S PROBE_ENDS_S>STOP_PROBE_ON_QUIT_WITHIN_S
 session.target > session.cluster_access
+session.target.connect_errors > session.cluster_access.connect_errors: ignored_variables>ignored_variables_hint
+  LOGIN_WITHIN_S>LOGIN_TIMEOUT_S
 session.target.connection > session.cluster_access.connection: Connection>ClusterConnection
   DEMO_READY_S>DEMO_READY_TIMEOUT_S DEMO_LOOK_S>DEMO_STOP_CHECK_INTERVAL_S ASK_TIMEOUT_S>CONTROL_TIMEOUT_S
   MOST_PROBE_TIMEOUT_S>MAX_PROBE_TIMEOUT_S
 session.target.connection_limit > session.cluster_access.connection_limit: RESERVED>RESERVED_CONNECTIONS
-  ASK_WITHIN_S>STATUS_TIMEOUT_S
-session.target.dataset > session.cluster_access.dataset: SURE_S>ESTIMATE_AFTER_S
+  STALL_S>LEADER_STALL_DURATION_S ASK_WITHIN_S>STATUS_TIMEOUT_S
+session.target.dataset > session.cluster_access.dataset: SURE_S>MIN_ELAPSED_FOR_ESTIMATE_S
 session.target.existing_data > session.cluster_access.existing_data: MOST_KEYS>MAX_KEYS
 session.target.identify > session.cluster_access.identify: secret_for>api_key_for
 session.target.leftovers > session.cluster_access.leftovers: in_use>tiers_in_use_lines
   nothing_to_remove>nothing_to_remove_text
-session.watch.status: MIN_S>MIN_POLLING_S
+session.target.one_cluster > session.cluster_access.one_cluster: AGREE_WITHIN_TIMEOUTS>MAX_ELECTION_TIMEOUTS_TO_AGREE
+session.watch.status: MIN_S>MIN_POLLING_S SETTLE_S>SLOW_MEMBER_WAIT_S
+session.watch.unlisted: EVERY_S>LIVENESS_CHECK_INTERVAL_S
 session.workers: invitation>join_command_text open_bind>public_bind_warning REPORT_S>PROGRESS_INTERVAL_S
+  SETTLE_S>WORKER_REPORT_WAIT_S
 settings: Resolved>ResolvedSettings
 settings.client_variables > settings.sources.client_variables
 settings.command_line: Parsed>ParsedCommandLine
-settings.fault_kinds: amount_words>format_amount done_words>format_fault DONE>PAST_TENSE USUAL>COMMON_FAULTS
-  WORSE_LINKS>DEGRADES_LINKS AWAY>REMOVES_NODE HURTING>ALL_FAULTS LINKS>LINK_FAULTS USUAL_DELAY_S>DEFAULT_DELAY_S
-  USUAL_LOSS>DEFAULT_LOSS_SHARE
+settings.fault_kinds: drill_kind>fault_kind_of_drill amount_words>format_amount done_words>format_fault DONE>PAST_TENSE
+  USUAL>COMMON_FAULTS ONE_WAY>ONE_WAY_FAULTS WORSE_LINKS>DEGRADES_LINKS AWAY>REMOVES_NODE CUT_OFF>ISOLATING_FAULTS
+  HURTING>ALL_FAULTS LINKS>LINK_FAULTS USUAL_DELAY_S>DEFAULT_DELAY_S USUAL_LOSS>DEFAULT_LOSS_SHARE
 settings.fault_means: Target>CommandTarget COMMANDED>FAULT_CMD_KINDS UNDOING>REQUIRED_UNDO
-settings.fault_schedule: written>format_schedule draw>random_schedule MOST_STEPS>MAX_STEPS LONGEST_DELAY_S>MAX_DELAY_S
+settings.fault_schedule: written>format_schedule draw>random_schedule NODE>NODE_TARGET_PREFIX MOST_STEPS>MAX_STEPS
+  LONGEST_DELAY_S>MAX_DELAY_S
 settings.help: BY_COMMAND>HELP_OVERRIDES
 settings.options.screen > settings.options.tui: ScreenOptions>TuiOptions
 settings.options.watching > settings.options.monitoring
 settings.origins > settings.sources.origins
 settings.payload_kinds: KIND_WORDS>KIND_TEXT
 settings.resolution: Resolved>ResolvedSettings
-settings.scenarios: ran_as>name_with_users SWEPT>SWEEP_SCENARIOS
+settings.scenarios: custom>scenario_from_workload ran_as>name_with_users SWEPT>SWEEP_SCENARIOS
+  STREAM_PER_USER>WATCHER_OR_LEASE_PER_USER WORKLOAD_KEY>WORKLOAD_HOTKEY
 settings.setting: WORDS>ARGUMENT_USAGE MAKES_LOAD>LOAD_COMMANDS WATCHES>LOAD_OR_WATCH POLLS>POLLING_COMMANDS
 settings.settings_file > settings.sources.settings_file
 settings.sources: origins_of>settings.sources.precedence.origins_of Flags>settings.sources.precedence.Flags
+settings.themes: chosen_last>last_chosen_theme
 settings.tiers: namesakes>case_collisions tier_and_rest>split_tier_prefix BEGINNING>NAMESPACE_PREFIX
 settings.values: MOST_STEPS>MAX_SERIES_STEPS plain>replace_lookalikes shown>quote_input size_words>format_size
 settings.values.numbers: with_unit>split_unit size_words>format_size several>split_list MOST_STEPS>MAX_SERIES_STEPS
@@ -469,14 +497,16 @@ settings.values.typed > settings.values.input_text: plain>replace_lookalikes sho
 settings.values.words > settings.values.strings
 settings.volume: largest>peak_volume MOST_BYTES>MAX_UNCONFIRMED_BYTES
 settings.worker_token: of_this_program>generated_token LEAST_BYTES>MIN_BYTES
+settings.workload_file: FIELDS>PARSER_BY_FIELD
 tui.actions.leaving > tui.actions.quitting: LeavingActions>QuitActions
-tui.actions.view: picture_with_blanks>preserve_svg_spaces SCROLL>SCROLL_SHARE
-tui.app: dispatched>actions_by_command STEADY_S>STEADY_REDRAW_S Dispatched>ActionsByCommand
+tui.actions.view: picture_with_blanks>preserve_svg_spaces SCROLL>SCROLL_WINDOW_FRACTION
+tui.app: dispatched>actions_by_command STEADY_S>MAX_STEADY_REDRAW_GAP_S Dispatched>ActionsByCommand
 tui.base_app: LEAST_GAP_S>MIN_REDRAW_GAP_S TOGETHER_S>GRAPH_WAIT_S
 tui.charts.axis: run_axis>whole_run_axis span_words>format_span clock_words>format_clock
+  WHOLE_UP_TO_S>MAX_FIXED_AXIS_RUN_S GROWTH>AXIS_GROWTH_FACTOR
 tui.charts.graphs: MOST_POINTS>MAX_POINTS
 tui.charts.grid: stretches>adjacent_ranges
-tui.charts.lanes: Number>StyleNumber
+tui.charts.lanes: UNPROBED_GLYPH>NO_WRITES_SENT_GLYPH UNPROBED_TEXT>NO_WRITES_SENT_TEXT Number>StyleNumber
 tui.charts.latency_classes > tui.state.latency_buckets: LatencyClasses>LatencyBuckets together>sum_buckets
 tui.charts.marks: keep_apart>resolve_label_overlaps
 tui.charts.palette: MENDED_GLYPH>FAULT_UNDONE_GLYPH
@@ -488,15 +518,16 @@ tui.charts.spec: Mark>MarkSpec
 tui.charts.strips: Picture>StripCache
 tui.colours: Look>ThemeStyles
 tui.command_palette > tui.actions.command_palette
-tui.election_card: Step>CardStep steps_of>observed_steps awaited>awaited_step step_words>step_lines
-  gap_words>downtime_and_stall_text MOST_BAR>MAX_BAR_WIDTH
+tui.election_card: Step>CardStep steps_of>observed_steps awaited>awaited_step seconds_of>election_duration_s
+  step_words>step_lines gap_words>downtime_and_stall_text text>election_summary_text bars>bars_on_common_scale
+  MOST_BAR>MAX_BAR_WIDTH
 tui.escape_codes > tui.terminal.escape_codes
 tui.frame > tui.state.frame: ReplayMark>ReplayPosition
 tui.history.health: RECENT>MAX_RECENT OLDER>MAX_OLDER
 tui.history.history: HEALTH_S>POLL_HISTORY_S
 tui.history.reads: ReadsSeen>ReadCounts MOST_STALE>MAX_STALE_READS
 tui.history.samples: LONG_S>results.seconds_bucket.STALLED_SAMPLE_S
-tui.interactive: HASTY_JOIN_S>SHORT_JOIN_S
+tui.interactive: JOIN_S>SESSION_JOIN_TIMEOUT_S HASTY_JOIN_S>SHORT_JOIN_TIMEOUT_S ABANDON_S>DEMO_SHUTDOWN_TIMEOUT_S
 tui.kept_runs > tui.run_history
 tui.kept_runs.asks > tui.run_history.prompts: removal>delete_confirmation MOST>MAX_LABEL_LENGTH
 tui.kept_runs.comparison > tui.run_history.comparison: MOST_BARS>MAX_ELECTIONS_PER_SIDE
@@ -512,21 +543,24 @@ tui.kept_runs.replaying > tui.run_history.replaying: FILE>results.store.run_fold
 tui.kept_runs.run_table > tui.run_history.run_table: mood_style>marker_style CHUNK>CHUNK_ROWS
 tui.keys.availability: Circumstances>KeyContext why_not>why_unavailable why_no_reading>why_history_unavailable
   LEAST_NODES>MIN_DRILL_VOTERS NOT_ALLOWED>FAULTS_NOT_ALLOWED CHANGING>WRITING_ACTIONS
+tui.keys.hints: start_keys>scenario_keys_text
 tui.keys.keymap: SHARED>KEY_SHARING_ACTIONS
-tui.keys.table: RUN>RUN_PREFIX
+tui.keys.table: RUN>RUN_PREFIX LIVE>DASHBOARD_KEYS
 tui.layout: LEAST_WIDTH>MIN_WIDTH LEAST_HEIGHT>MIN_HEIGHT ELECTIONS>ELECTION_ROWS LEAST_LOG>MIN_LOG_ROWS
   LEAST_GRAPH>MIN_GRAPH_ROWS GOOD_GRAPH>GOOD_GRAPH_ROWS METRICS_GRAPHS>METRICS_MIN_GRAPH_ROWS
 tui.log > tui.state.event_log: deferred_words>deferred_text fault_words>fault_text MOST_LINES>MAX_LINES
-tui.numbers: asked>format_target_rate
+tui.numbers: minutes>minutes_and_seconds asked>format_target_rate
 tui.on_thread: Done>T
 tui.replay.app: FEED_S>FEED_INTERVAL_S LEAD_S>JUMP_LEAD_S SLACK_S>JUMP_SLACK_S ANNOUNCED_UP_TO>MAX_TOAST_SPEED
-tui.replay.export: moments>frame_times MOST_FRAMES>MAX_FRAMES MOST_BYTES>MAX_BYTES GRAPHS_S>GRAPH_TIMEOUT_S
+tui.replay.export: moments>frame_times MOST_FRAMES>MAX_FRAMES MOST_BYTES>MAX_BYTES CLOSE_STEP_S>NEAR_MARK_STEP_S
+  BEFORE_S>NEAR_MARK_BEFORE_S AFTER_S>NEAR_MARK_AFTER_S GRAPHS_S>GRAPH_TIMEOUT_S
 tui.replay.keyframes: Picture>Keyframe Mark>Bookmark EVENTS_APART>MIN_EVENTS_APART MOST>MAX_KEYFRAMES
+tui.replay.keys: STEP_S>SEEK_STEP_S
 tui.replay.run: the_run>requested_run
 tui.rows > tui.state.rows: LATEST_S>LIVE_HISTOGRAM_S
 tui.run_fit > tui.state.window_fitter: RunFit>WindowFitter
 tui.run_screen > tui.run_app: finish>run_and_report decide>report_exit_code
-tui.scenario_menu > tui.widgets.scenario_menu
+tui.scenario_menu > tui.widgets.scenario_menu: other_runs>other_run_menu_entries
 tui.screens.asks > tui.screens.forms
 tui.screens.dashboard: ROOMY>OFFLINE_TIMELINE_HEIGHT
 tui.screens.dialog: Host>DialogHost
@@ -538,14 +572,15 @@ tui.screens.sheet > tui.screens.result_dialog: Sheet>ResultDialog said>text_bloc
 tui.state: UiState>tui.state.ui_state.UiState initial>tui.state.ui_state.initial_state
   BUSY>tui.state.ui_state.BUSY_PHASES DOWN_BY_US>tui.state.ui_state.DISRUPTIVE_FAULTS
 tui.status > tui.widgets.header_parts: writes>writes_badge led>leader_badge stranger_words>unlisted_leader_text
-  watch>polling_interval replay>replay_badge SCREEN_LAG_LIMIT_S>TUI_LAG_LIMIT_S
+  watch>polling_interval replay>replay_badge SCREEN_LAG_LIMIT_S>TUI_LAG_LIMIT_S FRESH_S>MAX_ACK_AGE_S
 tui.terminal: drop_misleading>tui.terminal.capabilities.drop_misleading_variables
   copied_by_tmux>tui.terminal.capabilities.copy_via_tmux has_no_clipboard>tui.terminal.capabilities.has_no_clipboard
 tui.textual_hacks: OwnCells>DirectCellsWidget PatientParser>PasteTimeoutParser EnduringDriver>HangupSafeDriver
   TOO_LATE>SHUTDOWN_ERRORS
 tui.updates > tui.state.updates: asked>queue_scenarios MOST_ELECTIONS>MAX_ELECTIONS
-tui.widgets.card_metrics: LATELY_S>DURATIONS_WINDOW_S NEWS_S>COUNTS_WINDOW_S
-tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH KEEP_UNDONE_S>SHOW_UNDONE_S
+tui.verdict: STOPPED>STOPPED_GLYPH
+tui.widgets.card_metrics: LATELY_S>DURATIONS_WINDOW_S NEWS_S>EVENT_COUNTS_WINDOW_S STALE_S>MAX_SCRAPE_AGE_S
+tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH KEEP_UNDONE_S>UNDONE_FAULT_DISPLAY_S
 tui.widgets.change > tui.widgets.throughput_change: change_words>format_change MOST>MAX_PERCENT
 tui.widgets.graph > tui.widgets.graphs.graph: Graph>GraphWidget
 tui.widgets.graph_base > tui.widgets.graphs.base

@@ -8,7 +8,7 @@ import tempfile
 import weakref
 from struct import Struct
 
-_NUMBER = Struct("d")
+_TIMESTAMP_FORMAT = Struct("d")
 """Eight aligned bytes, which the processors supported by Python load and store atomically."""
 
 
@@ -23,16 +23,16 @@ class SharedWriteTimes:
         self.descriptor = _anonymous_file() if descriptor is None else descriptor
         weakref.finalize(self, os.close, self.descriptor)
         self._map = mmap.mmap(self.descriptor, mmap.PAGESIZE)
-        self._write = _NUMBER.pack_into
-        self._read = _NUMBER.unpack_from
+        self._write = _TIMESTAMP_FORMAT.pack_into
+        self._read = _TIMESTAMP_FORMAT.unpack_from
 
     def set_started(self, at: float) -> None:
         self._write(self._map, 0, at)
 
     def set_acknowledged(self, at: float, started: float) -> None:
         """Note that a write started at ``started`` was acknowledged at ``at``."""
-        self._write(self._map, _NUMBER.size, at)
-        self._write(self._map, 2 * _NUMBER.size, started)
+        self._write(self._map, _TIMESTAMP_FORMAT.size, at)
+        self._write(self._map, 2 * _TIMESTAMP_FORMAT.size, started)
 
     @property
     def started(self) -> float:
@@ -50,7 +50,7 @@ class SharedWriteTimes:
         return self._get(2)
 
     def _get(self, place: int) -> float:
-        number: float = self._read(self._map, place * _NUMBER.size)[0]
+        number: float = self._read(self._map, place * _TIMESTAMP_FORMAT.size)[0]
         return number
 
 

@@ -11,7 +11,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.local_process import redact_secrets
-from confman_tui.settings.fault_kinds import ROLLING_RESTART, UNDONE_BY, FaultKind, drill_kind
+from confman_tui.settings.fault_kinds import ROLLING_RESTART, UNDONE_BY, FaultKind, fault_kind_of_drill
 from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.fault_schedule import ALL, FaultStep, Schedule
 
@@ -24,7 +24,7 @@ def restart_order(injector: FaultInjector) -> list[str]:
 
 def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan:
     """Return the plan of a drill's first fault, with the commands of all rounds. Raises FaultRefusedError."""
-    kind, view = drill_kind(fault), injector.log.view
+    kind, view = fault_kind_of_drill(fault), injector.log.view
     if view.leader is None:
         raise FaultRefusedError(f"the drill was not started: {view.why_no_leader}")
     plans = [
@@ -36,7 +36,7 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
         lines.append("# if the leadership moves meanwhile, the new leader goes last")
     elif rounds > 1:
         lines.append(f"# then {rounds - 1} more time{'s' * (rounds > 2)}, for the leader at that time:")
-        lines += [_template(injector.means, action) for action in (kind, UNDONE_BY[kind])]
+        lines += [_command_template(injector.means, action) for action in (kind, UNDONE_BY[kind])]
     return replace(plans[0], commands=tuple(lines))
 
 
@@ -57,11 +57,11 @@ def schedule_commands(
     return [
         f"{line}  # {'at the end' if at_s == inf else f'@{at_s:g}s'}, {step.target}"
         for at_s, _, step, kind in sorted(actions, key=lambda action: action[:2])
-        for line in commands_of(step, kind) or [_template(means, kind)]
+        for line in commands_of(step, kind) or [_command_template(means, kind)]
     ]
 
 
-def _template(means: FaultMeans, kind: FaultKind) -> str:
+def _command_template(means: FaultMeans, kind: FaultKind) -> str:
     """Return the line for a node that is not known yet, with its placeholders left in."""
     if why := means.why_unsupported(kind):
         return f"# no {kind}: {why}"

@@ -61,13 +61,13 @@ class ExternalNodes(RefusesLinkFaults):
         self._name_of = name_of
         self._clock = clock
         self._member_of = member_of
-        self._members: dict[str, str] = {}
+        self._member_names: dict[str, str] = {}
         """The last known names: Consul removes a dead server from its list, and we still have to restart it."""
         self._peers: dict[str, str] = {}
         """The other end of each node's latest partition, for the command that heals it."""
-        self._ended: dict[str, Listener] = {}
-        self._shown: dict[str, Listener] = {}
-        self._prepared: dict[str, tuple[float, Listener]] = {}
+        self._ended_processes: dict[str, Listener] = {}
+        self._shown_processes: dict[str, Listener] = {}
+        self._cached_lookups: dict[str, tuple[float, Listener]] = {}
         """(lookup time, process) by node."""
         self._paused: dict[str, Listener] = {}
         self.guard = Guard()
@@ -80,9 +80,13 @@ class ExternalNodes(RefusesLinkFaults):
         if kind in self._means.commands:
             return self._redacted_command(FaultKind(kind), node, peer)
         if kind == FaultKind.RESTART:
-            return printable_line(shlex.join(self._ended[node].arguments), _LONGEST_LINE) if node in self._ended else ""
+            return (
+                printable_line(shlex.join(self._ended_processes[node].arguments), _LONGEST_LINE)
+                if node in self._ended_processes
+                else ""
+            )
         with self._lock:
-            self._shown[node] = found = self._paused.get(node) or find_listener(node)
+            self._shown_processes[node] = found = self._paused.get(node) or find_listener(node)
             return f"pid {found.pid}: {found.command}"
 
     def prepare(self, node: str) -> None:
@@ -90,26 +94,26 @@ class ExternalNodes(RefusesLinkFaults):
         with self._lock, suppress(FaultRefusedError):
             self.guard.start()
             if self._means.signals:
-                self._prepared[node] = (monotonic(), find_listener(node))
+                self._cached_lookups[node] = (monotonic(), find_listener(node))
 
     def kill(self, node: str) -> FaultCommand | None:
         if FaultKind.KILL in self._means.commands:
             return self._run(FaultKind.KILL, node)
         with self._lock:
-            found = self._target(node)
+            found = self._target_process(node)
             if not found.send(signal.SIGKILL):
                 raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be killed")
-            self._shown.pop(node, None)
-            self._ended[node] = found
+            self._shown_processes.pop(node, None)
+            self._ended_processes[node] = found
             if node in self._paused:
-                self._forget(node)
+                self._forget_pause(node)
             return None
 
     def terminate(self, node: str) -> FaultCommand:
         if FaultKind.STOP in self._means.commands:
             return self._run(FaultKind.STOP, node)
         with self._lock:
-            found = self._ended[node] = self._target(node)
+            found = self._ended_processes[node] = self._target_process(node)
             if not found.send(signal.SIGTERM):
                 raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be stopped")
             return shutdown_of(found.pid, found.alive, self._clock)
@@ -118,7 +122,7 @@ class ExternalNodes(RefusesLinkFaults):
         if FaultKind.PAUSE in self._means.commands:
             return self._run(FaultKind.PAUSE, node)
         with self._lock:
-            found = self._target(node)
+            found = self._target_process(node)
             undo = Undo(pid=found.pid, created=found.created)
             try:
                 self.guard.submit(Task(node, lasting=FaultKind.PAUSE, undo=undo)).result(_GUARD_TIMEOUT_S)
@@ -128,9 +132,9 @@ class ExternalNodes(RefusesLinkFaults):
                 ) from None
             self._paused[node] = found
             if not found.send(signal.SIGSTOP):
-                self._forget(node)
+                self._forget_pause(node)
                 raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be paused")
-            self._shown.pop(node, None)
+            self._shown_processes.pop(node, None)
             return None
 
     def resume(self, node: str) -> FaultCommand | None:
@@ -140,7 +144,7 @@ class ExternalNodes(RefusesLinkFaults):
             paused = self._paused.get(node)
             if paused is not None:
                 gone = not paused.send(signal.SIGCONT)
-                self._forget(node)
+                self._forget_pause(node)
                 if gone:
                     raise FaultRefusedError(f"pid {paused.pid} has ended while it was paused")
             return None
@@ -157,7 +161,7 @@ class ExternalNodes(RefusesLinkFaults):
 
     def restart(self, node: str) -> FaultCommand:
         """Start the node again; it outlives this program."""
-        by_signal = node in self._ended or self._means.commands.keys().isdisjoint(ENDS_PROCESS)
+        by_signal = node in self._ended_processes or self._means.commands.keys().isdisjoint(ENDS_PROCESS)
         if by_signal and accepts_connections(node):
             raise FaultRefusedError(f"nothing was started: a process listens on port {port_of(node)} already")
         return self._run(FaultKind.RESTART, node)
@@ -173,21 +177,21 @@ class ExternalNodes(RefusesLinkFaults):
 
     # -- processes
 
-    def _target(self, node: str) -> Listener:
+    def _target_process(self, node: str) -> Listener:
         paused = self._paused.get(node)
         if paused is not None:
             return paused
-        since, found = self._prepared.pop(node, (-inf, None))
+        since, found = self._cached_lookups.pop(node, (-inf, None))
         if found is None or monotonic() - since > LOOKUP_VALID_S:
             found = find_listener(node)
-        shown = self._shown.pop(node, None)
+        shown = self._shown_processes.pop(node, None)
         if shown is not None and (shown.pid, shown.created) != (found.pid, found.created):
             raise FaultRefusedError(
                 f"nothing was done: pid {found.pid} listens on port {port_of(node)} now, not pid {shown.pid} as shown"
             )
         return found
 
-    def _forget(self, node: str) -> None:
+    def _forget_pause(self, node: str) -> None:
         del self._paused[node]
         with suppress(FaultRefusedError):
             self.guard.submit(Task(node, ends=FaultKind.PAUSE))
@@ -195,7 +199,7 @@ class ExternalNodes(RefusesLinkFaults):
     # -- commands
 
     def _placeholders(self, node: str) -> CommandTarget:
-        member = self._members[node] = self._member_of(node) or self._members.get(node, "")
+        member = self._member_names[node] = self._member_of(node) or self._member_names.get(node, "")
         number = self._nodes.index(node) + 1 if node in self._nodes else 0  # see `names_nodes_by_position`
         return CommandTarget(host_of(node), port_of(node), number, self._name_of(node), member)
 

@@ -13,7 +13,7 @@ from confman_tui.faults.lifecycle import FaultCycle, FaultTimeLimits, FaultTrans
 from confman_tui.settings.fault_kinds import (
     ENDS_PROCESS,
     LINK_FAULTS,
-    ONE_WAY,
+    ONE_WAY_FAULTS,
     PARTIAL,
     REMOVES_NODE,
     UNDONE_BY,
@@ -50,7 +50,7 @@ class FaultLog:
         """Every fault and undo that was requested."""
         self._limits = limits or FaultTimeLimits()
         self._links_in_process = links_in_process
-        self._watched: list[FaultCycle] = []
+        self._tracked_cycles: list[FaultCycle] = []
         self._changes: deque[tuple[FaultCycle, FaultTransition]] = deque()
         self._leader_commit_index = 0
         self._applied_index: dict[str, int] = {}
@@ -70,7 +70,10 @@ class FaultLog:
             node = request.node
             votes = bool(self.view.membership.votes([node])) or any(one.was_voter for one in self.unrecovered(node))
             self.cycles.append(FaultCycle(request, self._limits, self.view.leader == node, votes))
-            self._watched = [*(one for one in self._watched if one.open or one.node != node), self.cycles[-1]]
+            self._tracked_cycles = [
+                *(one for one in self._tracked_cycles if one.open or one.node != node),
+                self.cycles[-1],
+            ]
 
     def polled(self, poll: Poll) -> None:
         """Record the node's applied index and the leader's commit index, on systems that report them."""
@@ -84,33 +87,33 @@ class FaultLog:
     def observe(self, view: ClusterView) -> None:
         """Update all faults' life cycles from the view after a poll."""
         self.view = view
-        if not self._watched:
+        if not self._tracked_cycles:
             return
         removed = {
             cycle.node for cycle in self.unrecovered() if cycle.ended_at is None and cycle.fault.kind in REMOVES_NODE
         }
-        for cycle in self._watched:
+        for cycle in self._tracked_cycles:
             leaderless = bool(removed) and view.leader is None and cycle.node in view.responding
             cycle.blocked = cycle.ended_at is not None and (not removed.isdisjoint(cycle.fault.nodes) or leaderless)
             if cycle.ended_at is None or cycle.node not in view.responding:
                 cycle.missed_index = self._leader_commit_index
             lagging = self._applied_index.get(cycle.node, cycle.missed_index) < cycle.missed_index
             self._changes.extend((cycle, change) for change in cycle.observe(view, lagging))
-        self._watched = [cycle for cycle in self._watched if cycle.needs_observation(view.at)]
+        self._tracked_cycles = [cycle for cycle in self._tracked_cycles if cycle.needs_observation(view.at)]
 
     def take_changes(self) -> Iterator[tuple[FaultCycle, FaultTransition]]:
         while self._changes:
             yield self._changes.popleft()
 
     def unrecovered(self, node: str | None = None) -> list[FaultCycle]:
-        return [cycle for cycle in self._watched if cycle.open and node in (None, cycle.node)]
+        return [cycle for cycle in self._tracked_cycles if cycle.open and node in (None, cycle.node)]
 
     def awaiting_undo(self, node: str | None = None) -> list[FaultCycle]:
         return [cycle for cycle in self.unrecovered(node) if cycle.needs_undo]
 
     def unconfirmed(self) -> list[FaultCycle]:
         """Return the kills and stops whose command succeeded without a visible effect: the process may still end."""
-        return [cycle for cycle in self._watched if cycle.problem and cycle.needs_observation(self.view.at)]
+        return [cycle for cycle in self._tracked_cycles if cycle.problem and cycle.needs_observation(self.view.at)]
 
     def down(self) -> list[str]:
         """Return the nodes that are down without an injected fault. One late poll is not enough."""
@@ -161,7 +164,7 @@ class FaultLog:
             kind, ended = cycle.fault.kind, cycle.ended_at
             if not cycle.problem and ended is not None and 0.0 <= lost - ended < _REJOIN_DISTURBS_S:
                 return f"this program had ended the {kind} of a node {lost - ended:.1f} s before"
-            if kind in (*ONE_WAY, *PARTIAL) and _in_effect(cycle, lost):
+            if kind in (*ONE_WAY_FAULTS, *PARTIAL) and _in_effect(cycle, lost):
                 return f"this program was disturbing a node's links ({kind})"
         return ""
 

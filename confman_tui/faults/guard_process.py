@@ -26,7 +26,7 @@ from confman_tui.settings.fault_kinds import FaultKind
 COMMAND_TIMEOUT_S = 30.0
 COMMAND_TIMEOUT_AT_EXIT_S = 5.0
 UNDO_ATTEMPTS_AT_EXIT = 3
-_CREATED_WITHIN_S = 2.0
+_CREATION_TIME_TOLERANCE_S = 2.0
 """Tolerance for a process's creation time, which differs after a clock change. A stray SIGCONT is harmless."""
 _MAX_OUTPUT_CHARS = 200
 
@@ -47,7 +47,7 @@ class GuardProcess:
         self._terminal = terminal
         self._nodes: defaultdict[str, _Node] = defaultdict(_Node)
         self._ending = threading.Event()
-        self._sending = threading.Lock()
+        self._send_lock = threading.Lock()
 
     def serve(self) -> None:
         for message in incoming(STDIN, Begin | Task):
@@ -66,7 +66,7 @@ class GuardProcess:
 
     def _report(self, message: Done | UndoFailed) -> bool:
         """Send a message to the program; return False if it is gone."""
-        with self._sending, suppress(OSError):
+        with self._send_lock, suppress(OSError):
             send(STDOUT, message)
             return True
         return False
@@ -130,7 +130,7 @@ class GuardProcess:
         if undo.words:
             return self._run(undo.words)
         with suppress(psutil.Error, ProcessLookupError, PermissionError):
-            if abs(psutil.Process(undo.pid).create_time() - undo.created) < _CREATED_WITHIN_S:
+            if abs(psutil.Process(undo.pid).create_time() - undo.created) < _CREATION_TIME_TOLERANCE_S:
                 os.kill(undo.pid, signal.SIGCONT)
         return ""
 

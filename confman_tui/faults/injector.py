@@ -26,7 +26,7 @@ from confman_tui.settings.fault_kinds import (
 )
 from confman_tui.settings.fault_means import FaultMeans
 
-_HANGING_CLIENTS = (
+_HANGING_CLIENTS_WARNING = (
     "This can hurt the cluster's other clients far more than a kill: their connections stay open, so they keep "
     "sending requests to this node until they time out."
 )
@@ -68,7 +68,7 @@ class FaultInjector:
         self.means = means
         """How faults are injected: by signals, by the user's commands or in the demo."""
         self._control = control
-        self._ended = ended
+        self._exited_nodes = ended
         self._clock = clock
         self._lock = RLock()
 
@@ -89,7 +89,7 @@ class FaultInjector:
             if kind in ENDS_PROCESS and (why := self.means.why_unsupported(FaultKind.RESTART)):
                 warnings.append(f"This can't be undone from here: {why}.")
             if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.means.demo:
-                warnings.append(_HANGING_CLIENTS)
+                warnings.append(_HANGING_CLIENTS_WARNING)
             confirm = hurts and (bool(risk) or not self.means.demo)
             lines = (
                 (self.command(kind, node, target, peer), self.command(UNDONE_BY[kind], node, peer=peer))
@@ -187,7 +187,7 @@ class FaultInjector:
         """Undo every fault and restart nodes that exited by themselves; return the requests and error messages."""
         done: list[Fault] = []
         failed: list[str] = []
-        ended = self._ended()
+        ended = self._exited_nodes()
         undoing = dict.fromkeys(
             (UNDONE_BY[fault.kind], fault.node) for fault in self.active_faults() if fault.node not in ended
         )
@@ -252,7 +252,7 @@ class FaultInjector:
             raise FaultRefusedError(f"{node} is not one of this cluster's nodes ({known})")
         if why := self.means.why_unsupported(kind):
             raise FaultRefusedError(f"{self.short_name(node)}: {why}")
-        if why := self._why_no_fault(kind, node) if kind in UNDONE_BY else self._why_no_undo(kind, node):
+        if why := self._why_fault_refused(kind, node) if kind in UNDONE_BY else self._why_undo_refused(kind, node):
             raise FaultRefusedError(f"{self.short_name(node)} {why}")
         if kind is FaultKind.PARTITION and (peer == node or peer not in view.responding):
             raise FaultRefusedError(f"{self.short_name(node)} can only be partitioned from another node that is up")
@@ -261,16 +261,16 @@ class FaultInjector:
         if kind in UNDONE_BY:
             self.check_commands(kind, node, peer)
 
-    def _why_no_undo(self, kind: FaultKind, node: str) -> str:
+    def _why_undo_refused(self, kind: FaultKind, node: str) -> str:
         cycles = [cycle for cycle in self.log.awaiting_undo(node) if UNDONE_BY[cycle.fault.kind] is kind]
         if not all(cycle.can_undo for cycle in cycles):
             return f"is still being {PAST_TENSE[cycles[-1].fault.kind]}: try again in a moment"
-        if cycles or (kind is FaultKind.RESTART and node in self._ended()):
+        if cycles or (kind is FaultKind.RESTART and node in self._exited_nodes()):
             return ""
         hurt = next(PAST_TENSE[fault] for fault, undo in UNDONE_BY.items() if undo is kind)
         return f"was not {hurt} from here, so there is nothing to undo"
 
-    def _why_no_fault(self, kind: FaultKind, node: str) -> str:
+    def _why_fault_refused(self, kind: FaultKind, node: str) -> str:
         for active in (cycle.fault.kind for cycle in self.log.awaiting_undo(node)):
             if active in ENDS_PROCESS:
                 return f"was {PAST_TENSE[active]} already: bring it back first"

@@ -20,13 +20,13 @@ EFFECT_WITHIN_S = 5.0
 """How long after its command has finished a fault may take to show."""
 SHUTDOWN_WITHIN_S = 20.0
 """Replaces `EFFECT_WITHIN_S` for a graceful stop: servers drain their connections first."""
-_AFTER_FAILURE_S = 2.0
+_EFFECT_AFTER_FAILURE_S = 2.0
 """How long to wait for an effect after a command failed: it may have worked, but cut its own connection."""
 _LATE_EFFECT_S = 60.0
 """A process that ends this long after a successful kill or stop command was still ended by us."""
-_SILENT_S = 1.0
+_CONFIRMING_SILENCE_S = 1.0
 """How long a node must be unresponsive to confirm a fault; a shorter silence may be a busy node."""
-_SIGNAL_S = 0.1
+_SIGNAL_DELAY_S = 0.1
 """How long a process may still respond after it was signalled."""
 
 
@@ -195,10 +195,10 @@ class FaultCycle:
             self.effect_at, self.confirmed_by = self.finished_at, "command"
             yield FaultTransition.CONFIRMED
             return
-        shows_at = self.finished_at + _SIGNAL_S + self.limits.election_timeout_s * (kind in LINK_FAULTS)
+        shows_at = self.finished_at + _SIGNAL_DELAY_S + self.limits.election_timeout_s * (kind in LINK_FAULTS)
         self._unaffected = (view.node(self.node).last_answer or 0.0) > shows_at
         limit_s = SHUTDOWN_WITHIN_S if kind is FaultKind.STOP else EFFECT_WITHIN_S
-        if view.at > shows_at + (_AFTER_FAILURE_S if command.problem else limit_s):
+        if view.at > shows_at + (_EFFECT_AFTER_FAILURE_S if command.problem else limit_s):
             yield self._no_effect()
 
     def _effect_visible_since(self, view: ClusterView) -> float | None:
@@ -206,7 +206,11 @@ class FaultCycle:
         since = node.since or view.at
         replaced = self.was_leader and view.leader not in (None, self.node)
         if node.state in NO_RESPONSE_STATES:
-            return since if node.state is NodeState.REFUSED or replaced or view.at - since >= _SILENT_S else None
+            return (
+                since
+                if node.state is NodeState.REFUSED or replaced or view.at - since >= _CONFIRMING_SILENCE_S
+                else None
+            )
         if self.fault.peer and (replaced or (view.leader and why_behind(view, view.node(self.fault.peer)))):
             return view.at
         cut_off = (
@@ -230,7 +234,7 @@ class FaultCycle:
             or self._down_at is not None
         ):
             return False
-        margin_s = 0.0 if self.confirmed_by == "polls" else _SILENT_S
+        margin_s = 0.0 if self.confirmed_by == "polls" else _CONFIRMING_SILENCE_S
         return (view.node(self.node).last_answer or 0.0) > self.effect_at + margin_s
 
     def _observe_undo(self, view: ClusterView, back: bool) -> Iterator[FaultTransition]:

@@ -25,7 +25,7 @@ _SECRET_NAME = r"[\w.:-]*(?:key|token|secret|passw|pwd|credential|auth)[\w.:-]*"
 _SECRET_PAIR = re.compile(rf"(?i)^((?:--?|/)?{_SECRET_NAME}\s*[=:]\s*)(.+)$", re.DOTALL)
 _SECRET_OPTION = re.compile(rf"(?i)^(?:--?|/){_SECRET_NAME}$")
 _USER_IN_URL = re.compile(r"(?i)([a-z][a-z0-9+.-]*://)[^/@\s]+@")
-_OWN_KEY = re.compile(r"confman_[A-Za-z0-9]+_\w+")
+_CONFMAN_API_KEY = re.compile(r"confman_[A-Za-z0-9]+_\w+")
 _HIDDEN = "…"
 
 
@@ -45,7 +45,7 @@ def redact_secrets(arguments: Sequence[str]) -> list[str]:
         hide_next = _SECRET_OPTION.match(argument) is not None
         text = _SECRET_PAIR.sub(lambda found: found[1] + _HIDDEN, argument)
         text = _USER_IN_URL.sub(lambda found: found[1] + _HIDDEN + "@", text)
-        shown.append(_OWN_KEY.sub(_HIDDEN, text))
+        shown.append(_CONFMAN_API_KEY.sub(_HIDDEN, text))
     return shown
 
 

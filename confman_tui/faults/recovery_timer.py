@@ -84,7 +84,7 @@ class RecoveryTimer:
     def __init__(self, writes: WriteStream) -> None:
         self._writes = writes
         self._active_faults: dict[str, Fault] = {}
-        self._open: list[_OpenRecovery] = []
+        self._open_recoveries: list[_OpenRecovery] = []
         self._load_since = float("-inf")
         self._undisturbed_since = float("-inf")
         self._open_election: Election | None = None
@@ -92,14 +92,14 @@ class RecoveryTimer:
     def on_fault(self, fault: Fault) -> None:
         if fault.kind in ALL_FAULTS:
             self._active_faults.setdefault(fault.node, fault)
-            for opened in self._open:
+            for opened in self._open_recoveries:
                 opened.next_fault_at = fault.at if opened.next_fault_at is None else opened.next_fault_at
             return
         hurt = self._active_faults.pop(fault.node, None)
         kind, away_s = (None, None) if hurt is None else (hurt.kind, fault.at - hurt.at)
         found = NodeRecovery(fault.node, fault.at, kind, fault.by, away_s)
         steady_from = max(self._load_since, self._undisturbed_since) if self._open_election is None else None
-        self._open.append(_OpenRecovery(found, steady_from))
+        self._open_recoveries.append(_OpenRecovery(found, steady_from))
 
     def load_changed(self, at: float) -> None:
         """Record a change in the number of writers: throughput before and after can't be compared."""
@@ -112,7 +112,7 @@ class RecoveryTimer:
             self._undisturbed_since = election.origin + max(first, election.recover90_s or 0.0)
         if election.fault is not None:
             return
-        for opened in self._open:
+        for opened in self._open_recoveries:
             lost = election.origin + (election.lost_s or 0.0)
             of_it = opened.recovery.at <= lost and election.origin >= opened.recovery.at - SLACK_S
             if of_it and (opened.election is None or opened.election.origin == election.origin):
@@ -120,7 +120,7 @@ class RecoveryTimer:
 
     def polled(self, poll: Poll, view: ClusterView) -> None:
         """Record a poll; ``view`` already includes it."""
-        for opened in self._open:
+        for opened in self._open_recoveries:
             if opened.steps_reported or poll.node != opened.recovery.node:
                 continue
             if poll.kind is PollKind.ANSWER and poll.answered >= opened.recovery.at:
@@ -133,7 +133,7 @@ class RecoveryTimer:
             opened.last_poll_sent = poll.sent
 
     def on_operation(self, operation: Operation) -> None:
-        for opened in self._open:
+        for opened in self._open_recoveries:
             if operation.kind is Kind.REGISTER_WRITE:
                 if operation.outcome is WriteOutcome.ACKNOWLEDGED:
                     writes = opened.newest.setdefault(operation.key, deque(maxlen=_MAX_WRITES_PER_KEY))
@@ -160,16 +160,18 @@ class RecoveryTimer:
     def so_far(self, ended: Fault) -> NodeRecovery | None:
         """Return the steps so far of the recovery that began with the undo ``ended``; None once it is over."""
         key = (ended.node, ended.at)
-        return next((one.with_steps() for one in self._open if (one.recovery.node, one.recovery.at) == key), None)
+        return next(
+            (one.with_steps() for one in self._open_recoveries if (one.recovery.node, one.recovery.at) == key), None
+        )
 
     def tick(self, now: float) -> tuple[NodeRecovery, ...]:
         """Return the recoveries with new results; call after each `WriteStream.drain`."""
         found = tuple(self._new_results(now))
-        self._open = [opened for opened in self._open if not opened.recovery.over]
+        self._open_recoveries = [opened for opened in self._open_recoveries if not opened.recovery.over]
         return found
 
     def _new_results(self, now: float) -> Iterator[NodeRecovery]:
-        for opened in self._open:
+        for opened in self._open_recoveries:
             if not opened.steps_reported and self._steps_over(opened, now):
                 opened.steps_reported, opened.recovery = True, opened.with_steps()
                 opened.attribute_until = opened.recovery.at + (opened.recovery.total_s or 0.0) + ATTRIBUTION_WINDOW_S

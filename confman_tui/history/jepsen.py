@@ -18,10 +18,10 @@ MAX_LINES = 3_000_000
 MAX_BYTES = 512 * 1024**2
 MAX_LINE_BYTES = 64 * 1024
 
-_KINDS = {"read": Kind.REGISTER_READ, "write": Kind.REGISTER_WRITE, "cas": Kind.CAS}
-_OUTCOMES = {"ok": WriteOutcome.ACKNOWLEDGED, "fail": WriteOutcome.REFUSED, "info": WriteOutcome.UNKNOWN}
-JEPSEN_FUNCTIONS = {kind: name for name, kind in _KINDS.items()}
-_TYPES = {outcome: name for name, outcome in _OUTCOMES.items()}
+_KIND_BY_FUNCTION = {"read": Kind.REGISTER_READ, "write": Kind.REGISTER_WRITE, "cas": Kind.CAS}
+_OUTCOME_BY_EVENT_TYPE = {"ok": WriteOutcome.ACKNOWLEDGED, "fail": WriteOutcome.REFUSED, "info": WriteOutcome.UNKNOWN}
+JEPSEN_FUNCTIONS = {kind: name for name, kind in _KIND_BY_FUNCTION.items()}
+_EVENT_TYPE_BY_OUTCOME = {outcome: name for name, outcome in _OUTCOME_BY_EVENT_TYPE.items()}
 
 
 class MalformedHistoryError(ValueError):
@@ -47,7 +47,7 @@ class ParsedHistory:
         self.values = {"null": NO_VALUE}
         """The index of each JSON-encoded value, so that ``1``, ``true`` and ``"1"`` stay apart."""
         self._pending: dict[int | str, tuple[_Event, Operation]] = {}
-        self._time = -inf
+        self._latest_event_time = -inf
         decode, number, size = msgspec.json.Decoder(_Event).decode, 0, 0
         try:
             for number, line in enumerate(lines, 1):
@@ -67,9 +67,9 @@ class ParsedHistory:
 
     def _add_event(self, event: _Event, line: int) -> None:
         if event.time is not None:
-            if event.time < self._time:
+            if event.time < self._latest_event_time:
                 raise ValueError("its time is before that of an earlier line; lines must be in time order")
-            self._time = event.time
+            self._latest_event_time = event.time
         pending = self._pending.pop(event.process, None)
         if event.type == "invoke":
             if pending is not None:
@@ -84,7 +84,7 @@ class ParsedHistory:
         if event.f != invoke.f or event.key not in (invoke.key, None) or other_value:
             raise ValueError(f"f, key or value differ from the invoke in line {operation.start}")
         value = self._value_index(event.value) if ok and is_read else operation.value
-        self._add(operation, end=line, outcome=_OUTCOMES[event.type], value=value)
+        self._add(operation, end=line, outcome=_OUTCOME_BY_EVENT_TYPE[event.type], value=value)
 
     def _operation_from_invoke(self, event: _Event, line: int) -> Operation:
         expected = value = NO_VALUE
@@ -95,7 +95,9 @@ class ParsedHistory:
         elif event.f == "write":
             value = self._value_index(event.value)
         key, process = "" if event.key is None else _json(event.key), f"process {event.process}"
-        return Operation(_KINDS[event.f], "", key, value, line, line, process, WriteOutcome.UNKNOWN, revision=expected)
+        return Operation(
+            _KIND_BY_FUNCTION[event.f], "", key, value, line, line, process, WriteOutcome.UNKNOWN, revision=expected
+        )
 
     def _value_index(self, value: Any) -> int:
         if value is msgspec.UNSET:
@@ -128,7 +130,7 @@ def jepsen_lines(operations: Sequence[Operation]) -> Iterator[str]:
             kind, process = "invoke", heappop(idle) if idle else next(fresh)
             busy[place] = process
         else:
-            kind, process = _TYPES.get(operation.outcome, "fail"), busy.pop(place - total)
+            kind, process = _EVENT_TYPE_BY_OUTCOME.get(operation.outcome, "fail"), busy.pop(place - total)
             if kind != "info":
                 heappush(idle, process)
         value: object = None if operation.kind is Kind.REGISTER_READ and kind != "ok" else operation.value or None

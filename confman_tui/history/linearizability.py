@@ -43,7 +43,7 @@ class Search(Generic[Op, State]):
     def __init__(self, history: Sequence[Interval[Op]], initial: State, apply: Apply[State, Op]) -> None:
         """``history`` may be in any order. At equal times, starts come before ends."""
         self.steps = 0
-        self._furthest = 0
+        self._furthest_end_position = 0
         self._operations = sorted(history, key=lambda one: one.start)
         self._apply = apply
         self._state = initial
@@ -51,68 +51,68 @@ class Search(Generic[Op, State]):
         events += [(one.end, 1, number) for number, one in enumerate(self._operations)]
         events.sort()
         # Place 0 is before the first event.
-        self._number = [-1, *(number for _, _, number in events)]
+        self._operation_at_position = [-1, *(number for _, _, number in events)]
         self._is_end = [False, *(kind == 1 for _, kind, _ in events)]
-        self._next = [*range(1, len(events) + 1), 0]
-        self._before = [0, *range(len(events))]
-        self._end_of = {number: place for place, (_, kind, number) in enumerate(events, 1) if kind == 1}
-        self._unplaced = len(self._end_of)
+        self._next_position = [*range(1, len(events) + 1), 0]
+        self._previous_position = [0, *range(len(events))]
+        self._end_position_of = {number: place for place, (_, kind, number) in enumerate(events, 1) if kind == 1}
+        self._unplaced_count = len(self._end_position_of)
 
     @property
     def culprit(self) -> Op:
         """The first operation at whose end no valid order is left. Set once `run` has returned False."""
-        return self._operations[self._number[self._furthest]].operation
+        return self._operations[self._operation_at_position[self._furthest_end_position]].operation
 
     def run(self, max_steps: int = MAX_STEPS) -> bool | None:
         """Return whether the history is linearizable, or None if that is undecided after ``max_steps``."""
         placed = _Placed(0, 0)
         tried: set[tuple[int, int, State]] = set()
         path: list[tuple[int, _Placed, State]] = []
-        place, work = self._next[0], 0
-        while self._unplaced:
+        place, work = self._next_position[0], 0
+        while self._unplaced_count:
             work += 1
             self.steps = work // _TRIES_PER_STEP
             if self.steps > max_steps:
                 return None
             if self._is_end[place]:
-                self._furthest = max(self._furthest, place)
+                self._furthest_end_position = max(self._furthest_end_position, place)
                 if not path:
                     return False
                 place, placed, self._state = path.pop()
                 self._unplace(place)
             else:
-                fits, state = self._apply(self._state, self._operations[self._number[place]].operation)
-                if fits and (*(after := placed.plus(self._number[place])), state) not in tried:
+                fits, state = self._apply(self._state, self._operations[self._operation_at_position[place]].operation)
+                if fits and (*(after := placed.plus(self._operation_at_position[place])), state) not in tried:
                     tried.add((*after, state))
                     work += _TRIES_PER_STEP + after.later.bit_length() // 64
                     path.append((place, placed, self._state))
                     placed, self._state = after, state
                     self._place(place)
                     place = 0
-            place = self._next[place]
+            place = self._next_position[place]
         return True
 
     def _place(self, start: int) -> None:
         self._unlink(start)
-        self._unlink(self._end_of[self._number[start]])
-        self._unplaced -= 1
+        self._unlink(self._end_position_of[self._operation_at_position[start]])
+        self._unplaced_count -= 1
 
     def _unplace(self, start: int) -> None:
-        self._link(self._end_of[self._number[start]])
+        self._link(self._end_position_of[self._operation_at_position[start]])
         self._link(start)
-        self._unplaced += 1
+        self._unplaced_count += 1
 
     def _unlink(self, place: int) -> None:
-        before, after = self._before[place], self._next[place]
-        self._next[before] = after
+        before, after = self._previous_position[place], self._next_position[place]
+        self._next_position[before] = after
         if after:
-            self._before[after] = before
+            self._previous_position[after] = before
 
     def _link(self, place: int) -> None:
-        before, after = self._before[place], self._next[place]
-        self._next[before] = place
+        before, after = self._previous_position[place], self._next_position[place]
+        self._next_position[before] = place
         if after:
-            self._before[after] = place
+            self._previous_position[after] = place
 
 
 class _Placed(NamedTuple):

@@ -43,9 +43,9 @@ class Engine:
     def __init__(self, log_file: Path | None = None) -> None:
         """Locust's log goes to ``log_file``, or nowhere without one; never to stderr."""
         self._logs = LogCapture(log_file)
-        self._board = TargetBoard()
+        self._target_board = TargetBoard()
         self._commands: deque[Callable[[], None]] = deque()
-        self._wake: Any = None
+        self._wakeup_watcher: Any = None
         self._thread: threading.Thread | None = None
         self._started = threading.Event()
         self._lock = threading.Lock()
@@ -53,7 +53,7 @@ class Engine:
         self._run: Any = None
         """The current run. Only the engine's thread changes `_run`, `_master` and `_locustfile_run`."""
         self._master: Master | None = None
-        self._locustfile: LocustfileRun | None = None
+        self._locustfile_run: LocustfileRun | None = None
         self._waiting_for_workers = False
         self.on_trouble: Callable[[str], None] = lambda sentence: None
         """Called with a message, on the engine's thread, as soon as a worker dies, is late or is refused."""
@@ -85,7 +85,7 @@ class Engine:
         """
         future: Future[RunOutcome] = Future()
         future.set_running_or_notify_cancel()
-        self._post(partial(self._begin_run, plan, on_sample, observer, future), future)
+        self._post_command(partial(self._begin_run, plan, on_sample, observer, future), future)
         return future
 
     @property
@@ -102,7 +102,7 @@ class Engine:
         """
         future: Future[str] = Future()
         future.set_running_or_notify_cancel()
-        self._post(partial(self._begin_worker_wait, plan, on_wait, future), future)
+        self._post_command(partial(self._begin_worker_wait, plan, on_wait, future), future)
         return future
 
     def load_locustfile(self, plan: RunPlan, registry_file: str) -> Future[str]:
@@ -110,18 +110,18 @@ class Engine:
         future gives the file's digest, or raises UsageError (at once after `stop_run`)."""
         future: Future[str] = Future()
         future.set_running_or_notify_cancel()
-        self._post(partial(self._begin_locustfile_load, plan, registry_file, future), future)
+        self._post_command(partial(self._begin_locustfile_load, plan, registry_file, future), future)
         return future
 
     def stop_run(self, *, within_s: float | None = None) -> None:
         """End the current run, if any: start no new requests, and keep sampling until those in flight end or time out.
         Without workers, requests are cut off after ``within_s``."""
-        self._post(partial(self._stop_all, within_s))
+        self._post_command(partial(self._stop_all, within_s))
 
     def set_rate(self, rate: float) -> None:
         """Change the requests per second of the current run, if it has a fixed rate (open loop). Requests that are
         already due keep their times."""
-        self._post(lambda: self._run.set_rate(rate) if self._run is not None else None)
+        self._post_command(lambda: self._run.set_rate(rate) if self._run is not None else None)
 
     def set_targets(
         self,
@@ -134,10 +134,10 @@ class Engine:
         may call this. ``nodes`` are the configured nodes in the order in which users are assigned; the default is the
         order in which they were first seen. ``others`` maps the alternative addresses that appear in redirects to those
         nodes."""
-        before = self._board.current
-        self._board.publish(leader, ready, nodes, others)
-        if self._board.current is not before and (self._master is not None or self._locustfile is not None):
-            self._post(self._send_targets)
+        before = self._target_board.current
+        self._target_board.publish(leader, ready, nodes, others)
+        if self._target_board.current is not before and (self._master is not None or self._locustfile_run is not None):
+            self._post_command(self._send_targets)
 
     @property
     def run_began(self) -> float | None:
@@ -158,16 +158,16 @@ class Engine:
             self._closing = True
         if thread is None:
             return True
-        self._post(self._stop_all)
+        self._post_command(self._stop_all)
         thread.join(timeout_s)
         ended = not thread.is_alive()
         if ended:
             self._logs.remove()
         return ended
 
-    def _post(self, command: Callable[[], None], future: Future[Any] | None = None) -> None:
+    def _post_command(self, command: Callable[[], None], future: Future[Any] | None = None) -> None:
         with self._lock:
-            wake = self._wake
+            wake = self._wakeup_watcher
             if wake is not None:
                 self._commands.append(command)
                 wake.send()
@@ -189,7 +189,7 @@ class Engine:
         wake = hub.loop.async_()
         wake.start(wanted.set)
         with self._lock:
-            self._wake = wake
+            self._wakeup_watcher = wake
         self._started.set()
         try:
             while not (self._closing and self._run is None and not self._waiting_for_workers and not self._commands):
@@ -201,14 +201,14 @@ class Engine:
             self._fatal_error = error
         finally:
             with self._lock:
-                self._wake = None
+                self._wakeup_watcher = None
                 left, self._commands = self._commands, deque()
             for command in left:
                 command()
             if self._master is not None:
                 self._master.close()
-            if self._locustfile is not None:
-                self._locustfile.close()
+            if self._locustfile_run is not None:
+                self._locustfile_run.close()
             wake.stop()
             wake.close()
             hub.destroy(destroy_loop=True)
@@ -218,13 +218,13 @@ class Engine:
             self._master.cancel_wait()
         if self._run is not None:
             self._run.stop(within_s)
-        elif self._locustfile is not None:
-            self._locustfile.abort()
+        elif self._locustfile_run is not None:
+            self._locustfile_run.abort()
 
     def _send_targets(self) -> None:
         set_targets = getattr(self._run, "set_targets", None)
         if set_targets is not None:
-            set_targets(self._board.current)
+            set_targets(self._target_board.current)
 
     def _check_idle(self, future: Future[Any]) -> bool:
         """Return whether a run or a wait may begin; if not, fail ``future`` with the reason."""
@@ -270,11 +270,11 @@ class Engine:
 
         if not self._check_idle(future):
             return
-        if self._locustfile is not None:
-            self._locustfile.close()
-        self._locustfile = LocustfileRun(self._board, lambda sentence: self.on_trouble(sentence))
+        if self._locustfile_run is not None:
+            self._locustfile_run.close()
+        self._locustfile_run = LocustfileRun(self._target_board, lambda sentence: self.on_trouble(sentence))
         self._waiting_for_workers = True
-        self._spawn_for_future(partial(self._locustfile.load, plan, registry_file), future)
+        self._spawn_for_future(partial(self._locustfile_run.load, plan, registry_file), future)
 
     def _begin_run(
         self,
@@ -302,7 +302,7 @@ class Engine:
                 future.set_exception(greenlet.value)
             else:
                 future.set_result(greenlet.value)
-            self._wake.send()
+            self._wakeup_watcher.send()
 
         # wrapped, so that gevent does not also log the error that the future raises
         gevent.spawn(wrap_errors(BaseException, work)).link(end)
@@ -311,16 +311,16 @@ class Engine:
         self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None
     ) -> Any:
         if plan.workload.locustfile:
-            assert self._locustfile is not None, "load_locustfile comes first"
-            self._locustfile.attach(plan, on_sample, observer)
-            return self._locustfile
+            assert self._locustfile_run is not None, "load_locustfile comes first"
+            self._locustfile_run.attach(plan, on_sample, observer)
+            return self._locustfile_run
         if plan.workers == 0:
             from confman_tui.load.run import Run
 
-            return Run(plan, self._board, on_sample, observer)
+            return Run(plan, self._target_board, on_sample, observer)
         from confman_tui.load.workers.master_side.master_run import DistributedRun
 
         master = self._master
         if master is None or master.plan.size != plan.workers:
             master = self._master_for(WorkerPlan(plan.workers))
-        return DistributedRun(plan, self._board, on_sample, observer, master)
+        return DistributedRun(plan, self._target_board, on_sample, observer, master)

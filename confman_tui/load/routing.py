@@ -29,7 +29,7 @@ class Balancer:
         self._pinned = routing is Routing.PINNED
         self._keepalive_s = keepalive_s
         self._clock = clock
-        self._turn = -1
+        self._round_robin_index = -1
         self._pinned_nodes: dict[int, str] = {}
         self._drop_at: dict[str, float] = {}
         """For each node that has stopped responding, when it is or was dropped."""
@@ -45,8 +45,8 @@ class Balancer:
         if not nodes:
             return None
         if not self._pinned:
-            self._turn += 1
-            return nodes[self._turn % len(nodes)]
+            self._round_robin_index += 1
+            return nodes[self._round_robin_index % len(nodes)]
         if self._pinned_nodes.get(user) not in nodes:
             self._pinned_nodes[user] = nodes[user % len(nodes)]
         return self._pinned_nodes[user]

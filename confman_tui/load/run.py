@@ -63,7 +63,7 @@ class Run:
         self._context = context.RunContext(plan, board, observer)
         self._settle_write_log: Callable[[], None] | None = getattr(observer, "settle", None)
         """The observer's optional ``settle``, which processes its pending writes; called several times a second."""
-        self._end = Event()
+        self._stop_requested = Event()
         self._stopped_early = False
         self._drain_limit_s = inf
         """The longest wait for requests in flight after a stop, even if their own timeouts are longer."""
@@ -90,7 +90,7 @@ class Run:
         self._stopped_early = True
         self._drain_limit_s = min(self._drain_limit_s, inf if within_s is None else within_s)
         self._context.stopping = True
-        self._end.set()
+        self._stop_requested.set()
 
     def set_rate(self, rate: float) -> None:
         self._context.set_rate(rate)
@@ -130,7 +130,7 @@ class Run:
                 helpers += sampling
                 runner.start(plan.users, spawn_rate=spawn_rate(plan.users))
                 runner.spawning_greenlet.link_exception(self._on_dead_greenlet)
-                self._end.wait(None if seconds is None else started + seconds - now())
+                self._stop_requested.wait(None if seconds is None else started + seconds - now())
                 outcome = self._finish(environment, sampling)
                 if files is None:
                     return outcome
@@ -243,7 +243,7 @@ class Run:
         if self._fatal_error is None:
             self._fatal_error = error
         self._context.stopping = True
-        self._end.set()
+        self._stop_requested.set()
 
 
 def spawn_rate(count: int) -> int:

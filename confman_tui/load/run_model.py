@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from pathlib import Path
 
-from confman_tui.clients.tls import MACHINE_CAS, TlsOptions
+from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import KEEPALIVE_S, REQUEST_TIMEOUT_S, Reads, Routing, Target
 from confman_tui.settings.workload import OperationKind, Workload
@@ -94,7 +94,7 @@ class RunPlan:
     request_timeout_s: float = REQUEST_TIMEOUT_S
     seeded_bytes: int = 0
     """The size of the seeded values under ``keys``; 0 if it is unknown, in which case a read accepts any value."""
-    tls: TlsOptions = MACHINE_CAS
+    tls: TlsOptions = DEFAULT_TLS_OPTIONS
     payload_kind: PayloadKind = PayloadKind.RANDOM
     access: Access = CONFMANS_ACCESS
     writes: Reads | None = None

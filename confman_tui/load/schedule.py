@@ -68,9 +68,9 @@ class Schedule:
         """``rate`` is in requests per second; at a rate of 0, no request is ever due."""
         self.rate = rate
         self._clock = clock
-        self._until = inf
+        self._ends_at = inf
         self._segments: deque[_RateSegment] = deque()
-        self._index = 0
+        self._taken_from_first_segment = 0
         self._claimed_count = 0
         self._started_count = 0
         self._max_late_s = 0.0
@@ -82,7 +82,7 @@ class Schedule:
     def begin(self, at: float, until: float = inf) -> None:
         """Start the schedule, with requests due from ``at`` to ``until``. If this is not called, the first `take_due`
         starts it."""
-        self._until = until
+        self._ends_at = until
         self._segments = deque((_RateSegment(at, _period(self.rate), until),))
 
     # -- what the users do
@@ -95,7 +95,7 @@ class Schedule:
                 self.begin(at)
                 return self.take_due(at)
             return None
-        self._index += 1
+        self._taken_from_first_segment += 1
         self._claimed_count += 1
         return due
 
@@ -103,12 +103,12 @@ class Schedule:
         segments = self._segments
         while segments:
             first = segments[0]
-            if self._index < first.count:
-                return first.base + self._index * first.period
+            if self._taken_from_first_segment < first.count:
+                return first.base + self._taken_from_first_segment * first.period
             if len(segments) == 1:
                 return None
             segments.popleft()
-            self._index = 0
+            self._taken_from_first_segment = 0
         return None
 
     def new_waiter(self) -> Any:
@@ -167,22 +167,22 @@ class Schedule:
     def set_rate(self, rate: float, at: float) -> None:
         """Change the pace from now on. Requests that are already due keep their times."""
         if not self._segments:
-            self.begin(at, self._until)
+            self.begin(at, self._ends_at)
         last = self._segments[-1]
         due = last.due_by(at)
         period = _period(rate)
         base = max(at, last.base + (due - 1) * last.period + period if due else min(last.base, at + period))
         last.count = due
         self.rate = rate
-        self._segments.append(_RateSegment(base, period, self._until))
+        self._segments.append(_RateSegment(base, period, self._ends_at))
         self._arm_timer()
 
     def stop(self, at: float) -> None:
         """End the schedule at ``at``: nothing is due after it, and no user is woken for earlier requests."""
         self.close()
-        if at >= self._until:
+        if at >= self._ends_at:
             return
-        self._until = at
+        self._ends_at = at
         if self._segments:
             last = self._segments[-1]
             last.count = last.due_by(at)
@@ -190,15 +190,15 @@ class Schedule:
     def not_started(self, at: float) -> int:
         """Return how many requests that were due by ``at`` have not begun. Until the schedule ends, those that became
         due within the last `BACKLOG_GRACE_S` are not counted."""
-        horizon = at if at >= self._until else at - BACKLOG_GRACE_S
+        horizon = at if at >= self._ends_at else at - BACKLOG_GRACE_S
         due = sum(segment.due_by(horizon) for segment in self._segments)
-        return max(0, int(due) - self._index) + self._claimed_count - self._started_count
+        return max(0, int(due) - self._taken_from_first_segment) + self._claimed_count - self._started_count
 
     def pop_max_lag_s(self, at: float) -> float:
         """Return the longest time that a request began late since the last call, or is overdue at ``at``."""
         late, self._max_late_s = self._max_late_s, 0.0
         due = self._next_due_time()
-        return late if due is None else max(late, min(at, self._until) - due)
+        return late if due is None else max(late, min(at, self._ends_at) - due)
 
     def close(self) -> None:
         """Release the timer. Users that are waiting are not woken; the caller must end them."""

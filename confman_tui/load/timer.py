@@ -43,8 +43,8 @@ class TimerfdTimer:
         if self._fd < 0:
             raise OSError(ctypes.get_errno(), "timerfd_create")
         self._interval = _Itimerspec()
-        self._pointer = ctypes.byref(self._interval)
-        self._call = call
+        self._interval_pointer = ctypes.byref(self._interval)
+        self._callback = call
         self._watcher = loop.io(self._fd, _READ_EVENT)
         self._watcher.start(self._on_expired)
 
@@ -54,14 +54,14 @@ class TimerfdTimer:
         first = self._interval.first
         first.seconds = whole
         first.nanoseconds = parts
-        self._settime(self._fd, 0, self._pointer, None)
+        self._settime(self._fd, 0, self._interval_pointer, None)
 
     def _on_expired(self) -> None:
         try:
             os.read(self._fd, 8)
         except BlockingIOError:
             return  # set anew since it became readable
-        self._call()
+        self._callback()
 
     def close(self) -> None:
         if self._fd < 0:
@@ -78,13 +78,13 @@ class GeventTimer:
 
     def __init__(self, loop: Any, call: Callable[[], None]) -> None:
         self._loop = loop
-        self._call = call
+        self._callback = call
         self._timer: Any = None
 
     def set(self, seconds: float) -> None:
         self.close()
         self._timer = self._loop.timer(max(0.0, seconds))
-        self._timer.start(self._call, update=True)
+        self._timer.start(self._callback, update=True)
 
     def close(self) -> None:
         if self._timer is not None:

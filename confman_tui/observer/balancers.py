@@ -24,8 +24,8 @@ class BalancerDetector:
         self.endpoints = set(membership.balancers)
         """The endpoints that are known to be load balancers."""
         self._responder: dict[str, str] = {}
-        self._switches = Counter[str]()
-        self._recent: dict[tuple[str, str], Poll] = {}
+        self._member_switches = Counter[str]()
+        self._recent_polls: dict[tuple[str, str], Poll] = {}
 
     def filter_poll(self, poll: Poll, membership: Membership) -> Poll:
         """Return a balancer's poll with the best recent report of the leader, and any other poll unchanged."""
@@ -34,15 +34,17 @@ class BalancerDetector:
             return poll
         before, self._responder[node] = self._responder.get(node, responder), responder
         if before != responder and (not membership.reported or _are_members(membership, before, responder)):
-            self._switches[node] += 1
-            if self._switches[node] >= _MIN_MEMBER_SWITCHES:
+            self._member_switches[node] += 1
+            if self._member_switches[node] >= _MIN_MEMBER_SWITCHES:
                 self.endpoints.add(node)
         if node not in self.endpoints:
             return poll
-        self._recent = {key: one for key, one in self._recent.items() if poll.sent - one.sent < LEADER_REPORT_MAX_AGE_S}
-        self._recent[node, responder] = poll
+        self._recent_polls = {
+            key: one for key, one in self._recent_polls.items() if poll.sent - one.sent < LEADER_REPORT_MAX_AGE_S
+        }
+        self._recent_polls[node, responder] = poll
         # A member that is cut off knows no leader, which says nothing of the others.
-        responses = [one for one in self._recent.values() if one.node == node]
+        responses = [one for one in self._recent_polls.values() if one.node == node]
         best = max(responses, key=lambda one: (one.ready, one.term or 0, one.sent))
         forwarded = replace(poll, own_name=f"balancer {full_name(node)}", proxy=True, learner=False, response=poll)
         return replace(forwarded, role="follower", ready=best.ready, leader=best.leader, term=None, vitals=None)

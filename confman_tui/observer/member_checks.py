@@ -55,7 +55,7 @@ class MemberChecker:
         client: ClusterClient | None = None,
     ) -> None:
         self._client = client
-        self._health_requests = health
+        self._health_check_requests = health
         self._transport = transport
         self._clock = clock
         self._timeout_s = max(TIMEOUT_S, poll_timeout_s)
@@ -89,7 +89,7 @@ class MemberChecker:
         await self._transport.aclose()
 
     async def _check(self, node: str, silent: bool) -> None:
-        checks, health = self._checks[node], self._health_requests
+        checks, health = self._checks[node], self._health_check_requests
         check = (silent and health.serves_without_status) or health.serves
         serve_check = asyncio.create_task(self._send_check(node, check))
         try:

@@ -22,36 +22,36 @@ class MemberLists:
 
     def __init__(self, client: ClusterClient) -> None:
         self._client = client
-        self._lists: dict[str, ListedVoters] = {}
+        self._voters_by_node: dict[str, ListedVoters] = {}
         self._leaders: dict[str, str | None] = {}
         """The leader that each responding member reports."""
-        self._reading: dict[str, asyncio.Task[None]] = {}
+        self._read_tasks: dict[str, asyncio.Task[None]] = {}
 
     def attach(self, poll: Poll, membership: Membership) -> Poll:
         node = poll.node
         if poll.own_name is None or poll.proxy or poll.learner or not membership.reported:
             self._leaders.pop(node, None)
-            self._lists.pop(node, None)
+            self._voters_by_node.pop(node, None)
             return poll
         if len(membership.endpoints) < 2:
             return poll
         self._leaders[node] = poll.leader
-        listed = self._lists.get(node, ListedVoters())
-        due = node not in self._reading and poll.sent - (listed.at or -inf) >= READ_INTERVAL_S
+        listed = self._voters_by_node.get(node, ListedVoters())
+        due = node not in self._read_tasks and poll.sent - (listed.at or -inf) >= READ_INTERVAL_S
         if due and (not listed.at or self._members_disagree(membership)):
-            self._reading[node] = asyncio.create_task(self._read(node, poll.sent), name=f"member list of {node}")
+            self._read_tasks[node] = asyncio.create_task(self._read(node, poll.sent), name=f"member list of {node}")
             return replace(poll, listed=listed, requests=poll.requests + 1)
         return replace(poll, listed=listed)
 
     async def stop(self) -> None:
-        tasks = list(self._reading.values())
+        tasks = list(self._read_tasks.values())
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
 
     def _members_disagree(self, membership: Membership) -> bool:
         voters = {member.raft_id for member in membership.voters}
-        lists = [set(listed.raft_ids) for listed in self._lists.values() if listed.raft_ids]
+        lists = [set(listed.raft_ids) for listed in self._voters_by_node.values() if listed.raft_ids]
         return len(set(self._leaders.values())) > 1 or any(listed != voters for listed in lists)
 
     async def _read(self, node: str, at: float) -> None:
@@ -61,6 +61,8 @@ class MemberLists:
         except (ClusterError, TimeoutError):
             listed = None
         finally:
-            del self._reading[node]
+            del self._read_tasks[node]
         members = listed.members if listed else ()
-        self._lists[node] = ListedVoters(at, tuple(sorted(member.raft_id for member in members if member.voter)))
+        self._voters_by_node[node] = ListedVoters(
+            at, tuple(sorted(member.raft_id for member in members if member.voter))
+        )

@@ -19,7 +19,7 @@ from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
 MIN_READ_INTERVAL_S = 1.0
 MIN_POLLS_PER_READ = 4
 """The member list is read at most once in this many polls of a node."""
-UNREADABLE_EVERY_S = 30.0
+UNREADABLE_LIST_RETRY_S = 30.0
 """The time between attempts while the member list has never been readable. It is long because a server may log each
 denied request."""
 
@@ -42,16 +42,16 @@ class MemberTracker:
         self._clock = clock
         self._discover = discover
         self._system = client.system if isinstance(client.system, ListsMembers) else None
-        self._identity = set(membership.identity)
+        self._cluster_identity = set(membership.identity)
         self._raft_ids = {m.endpoint: m.raft_id for m in membership.members if m.endpoint and membership.reported}
         """The Raft ID that each endpoint reported when it last belonged to this cluster."""
         self._seen_voters: set[str] = set()
         self._responding: set[str] = set()
-        self._foreign: set[str] = set()
+        self._other_cluster_endpoints: set[str] = set()
         self._proxies = set(membership.proxies)
         self._read_at = clock()
         self._next_read_at = 0.0
-        self._reading: asyncio.Task[None] | None = None
+        self._read_task: asyncio.Task[None] | None = None
 
     def filter_poll(self, poll: Poll) -> Poll:
         """Return the poll, or a failed poll if a node of another cluster responded. A former voter that rejoins as a
@@ -60,15 +60,15 @@ class MemberTracker:
         if self._system is None or poll.own_name is None:
             return poll
         if self._is_foreign(poll):
-            self._foreign.add(poll.node)
-            if len(self._foreign & self._raft_ids.keys()) < quorum_of(len(self._raft_ids)):
+            self._other_cluster_endpoints.add(poll.node)
+            if len(self._other_cluster_endpoints & self._raft_ids.keys()) < quorum_of(len(self._raft_ids)):
                 return Poll(poll.node, poll.sent, poll.answered, PollKind.NOT_CONFMAN, detail=OTHER_CLUSTER)
             # Most of our own nodes changed their identity, as they do when a snapshot is restored.
-            self._identity.clear()
-            self._foreign.clear()
-        self._foreign.discard(poll.node)
+            self._cluster_identity.clear()
+            self._other_cluster_endpoints.clear()
+        self._other_cluster_endpoints.discard(poll.node)
         self._responding.add(poll.node)
-        self._identity.update(poll.identity)
+        self._cluster_identity.update(poll.identity)
         self._raft_ids[poll.node] = poll.own_name
         if poll.proxy:
             self._proxies.add(poll.node)
@@ -80,23 +80,23 @@ class MemberTracker:
         return poll
 
     def _is_foreign(self, poll: Poll) -> bool:
-        if poll.identity and self._identity and self._identity.isdisjoint(poll.identity):
+        if poll.identity and self._cluster_identity and self._cluster_identity.isdisjoint(poll.identity):
             return True
         return any(self._raft_ids[url] == poll.own_name for url in self._responding)
 
     def read_if_due(self, poll: Poll, view: ClusterView, poll_s: float) -> bool:
         """Start reading the member list if due and the polled node is the best source; return whether it began."""
-        if self._system is None or view.at < self._next_read_at or self._reading is not None or poll.own_name is None:
+        if self._system is None or view.at < self._next_read_at or self._read_task is not None or poll.own_name is None:
             return False
         # A node without a leader may have an outdated list, which is only better than none.
         if poll.node != view.write_endpoint and (view.write_endpoint or self._membership.reported):
             return False
         self._next_read_at = view.at + max(MIN_READ_INTERVAL_S, MIN_POLLS_PER_READ * poll_s) - poll_s / 2
-        self._reading = asyncio.create_task(self._read_member_list(poll.node), name="member list")
+        self._read_task = asyncio.create_task(self._read_member_list(poll.node), name="member list")
         return True
 
     async def stop(self) -> None:
-        if (reading := self._reading) is not None:
+        if (reading := self._read_task) is not None:
             reading.cancel()
             await asyncio.gather(reading, return_exceptions=True)
 
@@ -108,19 +108,19 @@ class MemberTracker:
         except (ClusterError, TimeoutError):
             listed = None
         finally:
-            self._reading = None
+            self._read_task = None
         uncertainty_s = at - self._read_at
         if listed is not None:
             self._membership, self._read_at = self._updated_membership(listed), at
         elif not before.reported:
-            self._next_read_at = at + UNREADABLE_EVERY_S
+            self._next_read_at = at + UNREADABLE_LIST_RETRY_S
         self._report(MembersRead(self._membership if self._membership != before else None, at, uncertainty_s))
 
     def _updated_membership(self, listed: MemberList) -> Membership:
         assert self._system is not None
         before, rejoin = self._membership, self._system.members_rejoin
         before = replace(before, proxies=tuple(url for url in before.endpoints if url in self._proxies))
-        after = before.updated(listed, self._raft_ids, rejoin=rejoin, foreign=self._foreign)
+        after = before.updated(listed, self._raft_ids, rejoin=rejoin, foreign=self._other_cluster_endpoints)
         if not self._discover:
             return after
         # TLS was set up, or not, for the schemes that the endpoints had at the start.
@@ -129,4 +129,4 @@ class MemberTracker:
         if not new or len(after.endpoints) >= MAX_MEMBERS:
             return after
         after = replace(after, endpoints=(*after.endpoints, *new))
-        return after.updated(listed, self._raft_ids, rejoin=rejoin, foreign=self._foreign)
+        return after.updated(listed, self._raft_ids, rejoin=rejoin, foreign=self._other_cluster_endpoints)

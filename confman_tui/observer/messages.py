@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 import msgspec
 
 from confman_tui.clients.metrics.activity import NodeScrape
-from confman_tui.clients.tls import MACHINE_CAS, TlsOptions
+from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, WatchPace
 from confman_tui.cluster.states import Poll
@@ -32,7 +32,7 @@ class ObserverOptions:
     write_times: int = -1
     """Descriptor of the program's `SharedWriteTimes`, which the process inherits."""
     probe_timeout_s: float = PROBE_TIMEOUT_S
-    tls: TlsOptions = MACHINE_CAS
+    tls: TlsOptions = DEFAULT_TLS_OPTIONS
     registers: RegisterPace = DEFAULT_PACE
     metrics: bool = True
     access: Access = CONFMANS_ACCESS

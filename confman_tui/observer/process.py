@@ -76,8 +76,8 @@ class ObserverService:
         self._may_write = False
         """Whether writes besides the load's are allowed: the probe was started and is not off."""
         self._recovering_nodes: set[str] = set()
-        self._mode = PollingMode(self._clock())
-        self._writes = ProbeWriteReporter(
+        self._polling_mode = PollingMode(self._clock())
+        self._probe_write_reporter = ProbeWriteReporter(
             self._outbox, SharedWriteTimes(options.write_times), self._clock, self._poll_faster
         )
         tls, system = context_for(options.nodes, options.tls), SYSTEMS[options.access.system]
@@ -130,7 +130,7 @@ class ObserverService:
         self._registers = RegisterWorkloads(options, self._write_candidates, self._outbox, self._clock, tls, others)
         self._probe = WriteProbe(
             self._client,
-            self._writes,
+            self._probe_write_reporter,
             self._last_write_time,
             self._serving_endpoints,
             probe_s=self._pace.probes_every(fast=True, running=False),
@@ -163,7 +163,7 @@ class ObserverService:
             case PollFaster(reason):
                 self._poll_faster(reason)
             case StartRegisters(run_id):
-                await self._registers.start(run_id, self._view_machine.membership.serving, fast=self._mode.fast)
+                await self._registers.start(run_id, self._view_machine.membership.serving, fast=self._polling_mode.fast)
             case StopRegisters():
                 await self._registers.stop()
                 self._outbox.put(RegistersStopped(), at_once=True)
@@ -210,7 +210,7 @@ class ObserverService:
                 self._scraper.add(read.membership.endpoints)
 
     def _read_members(self, poll: Poll, view: ClusterView) -> None:
-        if self._members.read_if_due(poll, view, self._poller.poll_s) and not self._mode.fast:
+        if self._members.read_if_due(poll, view, self._poller.poll_s) and not self._polling_mode.fast:
             # The request replaces one poll, of a follower if there is one, so that a healthy cluster gets no more.
             followers = [url for url in view.ready if url != view.leader] or [poll.node]
             self._poller.skip(followers[int(view.at) % len(followers)])
@@ -218,27 +218,31 @@ class ObserverService:
     # -- slow and fast polling
 
     def _last_write_time(self) -> float | None:
-        as_needed = self._mode.fast and self._pace.probe_s is None
-        return self._writes.last_effective_start() if as_needed else self._writes.last_started()
+        as_needed = self._polling_mode.fast and self._pace.probe_s is None
+        return (
+            self._probe_write_reporter.last_effective_start()
+            if as_needed
+            else self._probe_write_reporter.last_started()
+        )
 
     def _poll_faster(self, reason: str) -> None:
-        if self._mode.report_trouble(self._clock(), reason):
+        if self._polling_mode.report_trouble(self._clock(), reason):
             self._mode_changed()
 
     def _on_late_poll(self, node: str) -> None:
-        if self._mode.on_late_poll(node, self._clock()):
+        if self._polling_mode.on_late_poll(node, self._clock()):
             self._mode_changed()
 
     def _mode_changed(self) -> None:
         self._report_mode()
-        self._registers.set_fast_polling(self._mode.fast)
+        self._registers.set_fast_polling(self._polling_mode.fast)
         self._update_intervals()
 
     def _report_mode(self) -> None:
-        self._outbox.put(ModeChanged(self._mode.fast, self._clock(), self._mode.reason), at_once=True)
+        self._outbox.put(ModeChanged(self._polling_mode.fast, self._clock(), self._polling_mode.reason), at_once=True)
 
     def _update_intervals(self) -> None:
-        fast = self._mode.fast
+        fast = self._polling_mode.fast
         probe_s = self._pace.probes_every(fast, self._run_in_progress)
         if self._pace.probe_s is None:
             probe_s = probe_s or self._run_probe_s
@@ -260,18 +264,21 @@ class ObserverService:
         facts = self._view_machine.apply(poll)
         now = self._clock()
         view = self._view_machine.view(now)
-        started, acknowledged = self._writes.last_started() or 0.0, self._writes.last_acknowledged_start()
-        changed = self._mode.polled(poll, self._view_machine.changed)
-        if changed or (not self._recovering_nodes and self._mode.tick(now, view, started, acknowledged)):
+        started, acknowledged = (
+            self._probe_write_reporter.last_started() or 0.0,
+            self._probe_write_reporter.last_acknowledged_start(),
+        )
+        changed = self._polling_mode.polled(poll, self._view_machine.changed)
+        if changed or (not self._recovering_nodes and self._polling_mode.tick(now, view, started, acknowledged)):
             self._mode_changed()
         for fact in facts:
             if fact.kind is FactKind.LEADER_SERVING and view.write_endpoint is not None:
                 self._probe.write_now(view.write_endpoint)
         self._read_members(poll, view)
         if self._checker is not None:
-            self._checker.start_if_due(poll, view, fast=self._mode.fast)
+            self._checker.start_if_due(poll, view, fast=self._polling_mode.fast)
         if self._scraper is not None and poll.kind is PollKind.ANSWER:
-            self._scraper.on_poll(poll.node, self._poller.poll_s, self._mode.fast)
+            self._scraper.on_poll(poll.node, self._poller.poll_s, self._polling_mode.fast)
         self._outbox.put(NodePolled(poll), at_once=bool(facts) or self._view_machine.changed)
 
 

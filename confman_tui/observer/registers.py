@@ -16,7 +16,7 @@ from confman_tui.workloads.registers import TIMEOUT_S, RegisterWorkload
 
 RECOVERY_WRITES_PER_S = 10.0
 """The write rate of the register that shows whether a recovering node has caught up."""
-_RUN_WORKLOAD = ""
+_RUN_WORKLOAD_NAME = ""
 
 
 class RegisterWorkloads:
@@ -42,26 +42,26 @@ class RegisterWorkloads:
         self._running: dict[str, tuple[RegisterWorkload, ClusterClient]] = {}
 
     async def start(self, run_id: str, nodes: Sequence[str], *, fast: bool) -> None:
-        await self._start_workload(_RUN_WORKLOAD, nodes, run_id, self._options.registers)
+        await self._start_workload(_RUN_WORKLOAD_NAME, nodes, run_id, self._options.registers)
         self.set_fast_polling(fast)
 
     def set_fast_polling(self, fast: bool) -> None:
-        if _RUN_WORKLOAD in self._running:
-            self._running[_RUN_WORKLOAD][0].set_fast(fast)
+        if _RUN_WORKLOAD_NAME in self._running:
+            self._running[_RUN_WORKLOAD_NAME][0].set_fast(fast)
 
     async def track_recovery(self, node: str, run_id: str) -> None:
         """Read from a recovering node as often as it is polled."""
         pace = RegisterPace(1, 1 / self._options.pace.polls_every(fast=True), RECOVERY_WRITES_PER_S, alert_times=1.0)
         await self._start_workload(node, (node,), run_id, pace)
 
-    async def stop(self, name: str = _RUN_WORKLOAD) -> None:
+    async def stop(self, name: str = _RUN_WORKLOAD_NAME) -> None:
         if name in self._running:
             workload, client = self._running.pop(name)
             await workload.stop()
             await client.aclose()
 
     async def stop_recovery_tracking(self) -> None:
-        for node in self._running.keys() - {_RUN_WORKLOAD}:
+        for node in self._running.keys() - {_RUN_WORKLOAD_NAME}:
             await self.stop(node)
 
     def _report(self, operation: Operation) -> None:

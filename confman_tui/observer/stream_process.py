@@ -32,26 +32,30 @@ takes."""
 
 class _StreamRunner:
     def __init__(self, options: StreamOptions, sink: int) -> None:
-        self._options, self._sink = options, sink
+        self._options, self._report_fd = options, sink
         self._clock: Clock = lambda: options.clock_offset + time.monotonic()
         tls = context_for(options.members, options.tls)
         client = partial(
             ClusterClient, options.api_key, nodes=options.members, tls=tls, light=True, access=options.access
         )
-        self._caller = Caller(client(concurrency=CONNECTIONS + WRITERS + 1), options.members, self._record, self._clock)
+        self._request_sender = Caller(
+            client(concurrency=CONNECTIONS + WRITERS + 1), options.members, self._record, self._clock
+        )
         self._workloads: list[Watchers | LeaseHolders] = []
         if options.watchers:
             # etcd reports an expired token inside the stream, so its watches use the token that the writes renew
-            shared = self._caller.system.every_event
-            watching = self._caller.client if shared else client(concurrency=options.watchers, timeout_s=60.0)
+            shared = self._request_sender.system.every_event
+            watching = self._request_sender.client if shared else client(concurrency=options.watchers, timeout_s=60.0)
             key = f"{options.namespace}/{options.watched_key}"
-            self._workloads.append(Watchers(self._caller, watching, key, options.watchers, options.access.consistency))
+            self._workloads.append(
+                Watchers(self._request_sender, watching, key, options.watchers, options.access.consistency)
+            )
         if options.leases:
-            self._workloads.append(LeaseHolders(self._caller, options.namespace, options.leases, options.ttl_s))
+            self._workloads.append(LeaseHolders(self._request_sender, options.namespace, options.leases, options.ttl_s))
         self._operations: list[Operation] = []
         self._watch_times, self._lease_audit = WatchTimes(), LeaseAudit()
-        self._event_ms: dict[str, float] = {}
-        self._renewal_ms: dict[str, float] = {}
+        self._max_event_latency_ms: dict[str, float] = {}
+        self._max_renewal_latency_ms: dict[str, float] = {}
         self._last_sample_at = self._last_progress_at = self._clock()
         self._ready = False
         self._finish = asyncio.Event()
@@ -73,7 +77,7 @@ class _StreamRunner:
 
     def _handle_message(self, message: UseMembers | Finish) -> None:
         if isinstance(message, UseMembers):
-            self._caller.members = message.members
+            self._request_sender.members = message.members
         else:
             self._finish.set()
 
@@ -82,42 +86,42 @@ class _StreamRunner:
         if operation.kind in (Kind.WATCH_EVENT, Kind.LEASE_GRANT):
             self._last_progress_at = operation.end
         if operation.kind in WATCH_KINDS:
-            latency, worst = self._watch_times.add(operation), self._event_ms
+            latency, worst = self._watch_times.add(operation), self._max_event_latency_ms
         else:
             self._lease_audit.add(operation)
             renewed = operation.kind is Kind.LEASE_RENEW and operation.revision
-            latency, worst = operation.end - operation.start if renewed else None, self._renewal_ms
+            latency, worst = operation.end - operation.start if renewed else None, self._max_renewal_latency_ms
         if latency is not None:
             worst[operation.node] = max(worst.get(operation.node, 0.0), round(latency * 1000, 2))
 
     async def _report_regularly(self) -> None:
         while self._ready or not (
-            self._caller.refused or self._clock() - self._last_progress_at > _START_STALL_TIMEOUT_S
+            self._request_sender.refused or self._clock() - self._last_progress_at > _START_STALL_TIMEOUT_S
         ):
             self._report()
             await asyncio.sleep(_REPORT_EVERY_S)
-        raise ClusterError(self._caller.error or f"no event came within {_START_STALL_TIMEOUT_S:g} s")
+        raise ClusterError(self._request_sender.error or f"no event came within {_START_STALL_TIMEOUT_S:g} s")
 
     def _report(self, *, last: bool = False) -> None:
         due = last or (
             self._ready and not self._finish.is_set() and self._clock() - self._last_sample_at > 1 - _REPORT_EVERY_S / 2
         )
         operations, self._operations = self._operations, []
-        send(self._sink, StreamReport(operations, self._sample(last) if due else None, self._ready))
+        send(self._report_fd, StreamReport(operations, self._sample(last) if due else None, self._ready))
 
     def _sample(self, last: bool) -> StreamSample:
         now, options, lost = self._clock(), self._options, self._lease_audit.lost
         sample = StreamSample(
             self._last_sample_at,
             now,
-            self._event_ms,
+            self._max_event_latency_ms,
             round(self._watch_times.longest_silence_s(0.0 if last else now), 3) if options.watchers else None,
-            self._renewal_ms,
+            self._max_renewal_latency_ms,
             self._lease_audit.alive(now) if options.leases else None,
             expired=sum(len(leases) for ending, leases in lost.items() if ending is not LeaseLoss.REVOKED),
             revoked=len(lost[LeaseLoss.REVOKED]),
         )
-        self._last_sample_at, self._event_ms, self._renewal_ms = now, {}, {}
+        self._last_sample_at, self._max_event_latency_ms, self._max_renewal_latency_ms = now, {}, {}
         return sample
 
 

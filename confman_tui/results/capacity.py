@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from math import inf
 
-ELECTION_BACK_OFF = 0.8
+MAX_SHARE_OF_ELECTION_RATE = 0.8
 """Once a rate has caused an election, only rates up to this share of it are tried or counted."""
 
 
@@ -60,7 +60,7 @@ class Capacity:
     @property
     def safe_rate(self) -> float:
         """The highest rate allowed after the elections that trials have caused."""
-        return ELECTION_BACK_OFF * min(
+        return MAX_SHARE_OF_ELECTION_RATE * min(
             (one.rate for one in self.trials if one.outcome is TrialOutcome.ELECTION), default=inf
         )
 

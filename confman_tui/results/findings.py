@@ -30,7 +30,7 @@ def findings_of(*ended: AnyResult) -> tuple[Finding, ...]:
     return (*(replace(one, evidence=stored.pop(one.check, one).evidence) for one in derived), *stored.values())
 
 
-def unexplained_reads(*ended: AnyResult) -> ReadsVerdict | None:
+def first_non_linearizable_reads(*ended: AnyResult) -> ReadsVerdict | None:
     """Return the read check's result for the first run whose reads were not linearizable; None if there is none."""
     verdicts = (run.reads_verdict for one in ended for run in _flatten_runs(one))
     return next((verdict for verdict in verdicts if verdict is not None and verdict.unexplained), None)

@@ -59,7 +59,7 @@ def per_cent(part: int, whole: int) -> str:
     return f"{share:.1f} %" if 9.995 <= share < 99.95 else f"{share:.2f} %"
 
 
-def short_node(node: str | None) -> str:
+def node_display_name(node: str | None) -> str:
     return "-" if node is None else full_name(node)
 
 
@@ -69,7 +69,7 @@ def one_line(text: str, longest: int = 200) -> str:
     return clean if len(clean) <= longest else clean[: longest - 1] + "…"
 
 
-def wrapped(text: str, width: int = 100) -> str:
+def wrap_for_terminal(text: str, width: int = 100) -> str:
     return "\n".join(wrap(one_line(text, 2000), width, subsequent_indent="    ")) if text.strip() else ""
 
 

@@ -13,7 +13,7 @@ from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.core.errors import EXIT_OK, ExitReason
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.findings import findings_of, unexplained_reads
+from confman_tui.results.findings import findings_of, first_non_linearizable_reads
 from confman_tui.results.formatting import milliseconds, rate, seconds
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
@@ -24,7 +24,7 @@ from confman_tui.results.tables.series_table import series_metrics
 from confman_tui.results.verdict import State, Verdict, label_of, verdict_from_reasons, verdict_of
 from confman_tui.settings.fault_kinds import PAST_TENSE
 
-TONES: dict[State, Tone] = {
+TONE_BY_STATE: dict[State, Tone] = {
     State.PASSED: "good",
     State.FAILED: "bad",
     State.MARKED: "warn",
@@ -33,7 +33,7 @@ TONES: dict[State, Tone] = {
 }
 _TOPIC_OF_CHECK = {DOWNTIME: HeadlineTopic.DOWNTIME, COUNTERS: HeadlineTopic.LOST_WRITES}
 _GUARANTEE_REMARKS = {True: " (although the system promises it)", False: " (the system does not promise it)", None: ""}
-_COUNTS_OF_CHECK = {
+_COUNT_LABELS_BY_CHECK = {
     COUNTERS: {"swapped": "swaps", "conflicts": "conflicts"},
     "watches": {"events": "watch events"},
     "leases": {"renewals": "lease renewals"},
@@ -67,10 +67,10 @@ def overall_verdict(
     names = ", ".join(name for name, one in own.items() if verdict.exit_code and one.why == verdict.why)
     runs, metrics = [run for one in results for run in runs_of(one)], []
     if failures := sum(run.failures for run in runs):
-        metrics.append(_failures(failures, sum(run.requests for run in runs)))
+        metrics.append(_failed_requests_metric(failures, sum(run.requests for run in runs)))
     if real := sum(not election.stalled for one in results for election in one.elections):
         metrics.append(HeadlineMetric(HeadlineTopic.ELECTIONS, f"{real} election{'s' * (real != 1)}"))
-    return verdict, names, [*metrics, *_total_metrics(list(results)), *_violations(verdict, *results)]
+    return verdict, names, [*metrics, *_total_metrics(list(results)), *_failed_check_metrics(verdict, *results)]
 
 
 def verdict_prefix(verdict: Verdict, scenarios: str = "") -> str:
@@ -95,32 +95,34 @@ def headline_metrics(ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator
                 yield HeadlineMetric(HeadlineTopic.OTHER, f"medians of {len(ended.repeats)} runs")
             if failures := sum(run.failures for run in runs_of(ended)):
                 requests = sum(run.requests for run in runs_of(ended))
-                yield _failures(failures, requests, " in all runs" * (len(ended.repeats) > 1))
+                yield _failed_requests_metric(failures, requests, " in all runs" * (len(ended.repeats) > 1))
             yield from _elections_and_downtime(ended)
-            yield from _stall([ended])
+            yield from _worst_stall_metrics([ended])
             yield from _durability_metrics(ended.verification)
         case DrillEnded():
             yield from drill_metrics(ended.rounds)
             yield from [_stall_metric(ended.stall)] if ended.stall else []
             if ended.rolling or ended.failures:
-                yield _failures(ended.failures, ended.requests)
+                yield _failed_requests_metric(ended.failures, ended.requests)
             yield from _durability_metrics(ended.verification)
         case RunSeries():
             yield from series_metrics(ended)
             if ended.capacity is None:
                 yield from _total_metrics([result for point in ended.points for result in point.results])
-    yield from _violations(verdict_of(ended), ended)
+    yield from _failed_check_metrics(verdict_of(ended), ended)
 
 
 def _swap_watch_lease_counts(result: ScenarioResult) -> Iterator[HeadlineMetric]:
     for finding in result.findings:
-        counts = [(finding.metrics.get(name), label) for name, label in _COUNTS_OF_CHECK.get(finding.check, {}).items()]
+        counts = [
+            (finding.metrics.get(name), label) for name, label in _COUNT_LABELS_BY_CHECK.get(finding.check, {}).items()
+        ]
         if parts := [f"{count:,} {label}" for count, label in counts if isinstance(count, int)]:
             scope = " in one run" * (len(result.repeats) > 1)
             yield HeadlineMetric(HeadlineTopic.THROUGHPUT, ", ".join(parts) + scope, parts[0])
 
 
-def _failures(failures: int, requests: int, scope: str = "") -> HeadlineMetric:
+def _failed_requests_metric(failures: int, requests: int, scope: str = "") -> HeadlineMetric:
     text = f"{failures:,} of {requests:,} requests failed{scope}"
     return HeadlineMetric(HeadlineTopic.OTHER, text, f"{failures:,} failed{scope}")
 
@@ -128,14 +130,14 @@ def _failures(failures: int, requests: int, scope: str = "") -> HeadlineMetric:
 def _total_metrics(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
     if outages := [outage.seconds for result in results for outage in result.outages]:
         yield HeadlineMetric(HeadlineTopic.DOWNTIME, f"write downtime max {seconds(max(outages))}")
-    yield from _stall(results)
+    yield from _worst_stall_metrics(results)
     yield from _durability_metrics(merge_verifications(one.verification for one in results))
 
 
 def _elections_and_downtime(result: ScenarioResult) -> Iterator[HeadlineMetric]:
     real = [one for one in result.elections if not one.stalled]
     if real:
-        counts = Counter(map(_cause, real))
+        counts = Counter(map(_election_cause_text, real))
         causes = ", ".join(f"{count} " * (len(counts) > 1) + cause for cause, count in counts.items())
         elections = f"{len(real)} election{'s' * (len(real) != 1)}"
         yield HeadlineMetric.with_detail(HeadlineTopic.ELECTIONS, elections, f" ({causes})")
@@ -145,17 +147,19 @@ def _elections_and_downtime(result: ScenarioResult) -> Iterator[HeadlineMetric]:
         yield HeadlineMetric.with_detail(HeadlineTopic.DOWNTIME, f"{seconds(max(gaps))} write downtime", among)
 
 
-def _cause(election: Election) -> str:
+def _election_cause_text(election: Election) -> str:
     fault, cause = election.fault, election.cause
     if fault is not None:
         return f"{PAST_TENSE[fault.kind]} {_FAULT_SOURCE_TEXTS.get(fault.by, f'by {fault.by}')}"
     return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else cause.text
 
 
-def _violations(verdict: Verdict, *ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator[HeadlineMetric]:
+def _failed_check_metrics(
+    verdict: Verdict, *ended: ScenarioResult | DrillEnded | RunSeries
+) -> Iterator[HeadlineMetric]:
     for finding in findings_of(*ended):
         first = bool(finding.brief) and finding.brief == verdict.why
-        if finding.check == READS and (reads := unexplained_reads(*ended)) is not None:
+        if finding.check == READS and (reads := first_non_linearizable_reads(*ended)) is not None:
             if reads.promised is not None or not first:
                 yield HeadlineMetric.with_detail(
                     HeadlineTopic.LINEARIZABILITY, "reads not linearizable", _GUARANTEE_REMARKS[reads.promised]
@@ -177,7 +181,7 @@ def _durability_metrics(verification: Verification | None) -> Iterator[HeadlineM
         yield HeadlineMetric(HeadlineTopic.OTHER, f"{v.acknowledged:,} acknowledged writes not verified")
 
 
-def _stall(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
+def _worst_stall_metrics(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
     if stalls := [result.stall for result in results if result.stall]:
         if any(result.outcome.writes_ok for result in results) and not any(result.outages for result in results):
             yield HeadlineMetric(HeadlineTopic.DOWNTIME, "no write downtime")

@@ -8,7 +8,7 @@ from dataclasses import replace
 from confman_tui.core.errors import EXIT_LOST, ExitReason
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind
-from confman_tui.results.statistics.repeats import MAX_BROKEN_KEYS
+from confman_tui.results.statistics.repeats import MAX_LISTED_VIOLATIONS
 from confman_tui.results.thresholds.evaluation import recheck_verification
 
 
@@ -38,7 +38,7 @@ def verification_with_phantoms(verdict: Verification | None, keys: Sequence[Brok
         verdict,
         phantom=verdict.phantom + len(keys),
         late=verdict.late + len(keys),
-        broken=(*verdict.broken, *keys)[:MAX_BROKEN_KEYS],
+        broken=(*verdict.broken, *keys)[:MAX_LISTED_VIOLATIONS],
     )
 
 

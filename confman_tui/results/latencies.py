@@ -8,7 +8,7 @@ from functools import lru_cache
 
 from confman_tui.load.metrics.histogram import decode_buckets
 
-_MAX_ENCODED_LENGTH = 400_000
+_MAX_ENCODED_HISTOGRAM_CHARS = 400_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,7 +26,7 @@ class Latencies:
     def read(cls, histogram: str, role: str = "", name: str = "") -> Latencies:
         """Decode an HdrHistogram; the result is empty if the text is empty or invalid."""
         try:
-            slots = decode_buckets(histogram) if 0 < len(histogram) <= _MAX_ENCODED_LENGTH else {}
+            slots = decode_buckets(histogram) if 0 < len(histogram) <= _MAX_ENCODED_HISTOGRAM_CHARS else {}
             return cls({us: count for us, count in slots.items() if us > 0 and count > 0}, role, name)
         except Exception:
             # for damaged files the decoder raises errors of struct, zlib, base64 and its own

@@ -8,14 +8,14 @@ from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.results.formatting import seconds
 
-WEEK_S = 6 * 86_400.0
+MAX_AGE_FOR_WEEKDAY_NAME_S = 6 * 86_400.0
 
 
 def since_text(began: float, now: float) -> str:
     day, today = datetime.fromtimestamp(began), datetime.fromtimestamp(now)
     if day.date() == today.date():
         return f"since {day:%H:%M}"
-    return f"since {day:%A}" if now - began < WEEK_S else f"since {day:%Y-%m-%d}"
+    return f"since {day:%A}" if now - began < MAX_AGE_FOR_WEEKDAY_NAME_S else f"since {day:%Y-%m-%d}"
 
 
 def watch_headline(watched: WatchSummary, now: float) -> str:

@@ -16,14 +16,14 @@ from confman_tui.results.store.manifest import Manifest, read_manifest
 from confman_tui.results.store.run_folder import RUNS
 from confman_tui.settings import Settings
 
-_COMPARED: tuple[Measure, ...] = ("rps", "p50_us", "p99_us")
+_COMPARED_METRICS: tuple[Measure, ...] = ("rps", "p50_us", "p99_us")
 
 
 class PreviousRun:
     """The scenario's last result in the output folder, read before the new run overwrites it."""
 
     def __init__(self, settings: Settings, scenario: str) -> None:
-        self._runs = settings.output_dir / RUNS
+        self._runs_folder = settings.output_dir / RUNS
         self._result: ScenarioResult | None = None
         try:
             self._result, _ = read_summary(path_of(settings.output_dir, settings.tier, scenario, "summary.json"))
@@ -35,7 +35,9 @@ class PreviousRun:
         if result.outcome.stopped_early or not result.run_id:
             return None
         try:
-            return msgspec.structs.replace(read_manifest(self._runs / result.run_id), duration_s=result.duration_s)
+            return msgspec.structs.replace(
+                read_manifest(self._runs_folder / result.run_id), duration_s=result.duration_s
+            )
         except ResultsError:
             return None
 
@@ -48,7 +50,7 @@ class PreviousRun:
         if old is None or new is None or not same_settings(old, new):
             return result
         changes = []
-        for measure in _COMPARED:
+        for measure in _COMPARED_METRICS:
             before, after = values_of(saved, measure), values_of(result, measure)
             apart = difference(before, after)
             if apart is not None:

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from confman_tui.core.errors import ExitReason
-from confman_tui.results.formatting import one_line, wrapped
+from confman_tui.results.formatting import one_line, wrap_for_terminal
 from confman_tui.results.headline import headline, overall_headline, verdict_prefix
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.tables.drill_table import drill_table
@@ -38,7 +38,7 @@ def runs_summary(
     tables = [results_table(results, verbose=verbose)] if results else []
     tables += [series_table(one, verbose=verbose) for one in series]
     runs = [*results, *(run for one in series for point in one.points for run in point.results)]
-    blocks = ["\n".join(map(wrapped, verdicts)), *tables]
+    blocks = ["\n".join(map(wrap_for_terminal, verdicts)), *tables]
     # a capacity search ends with its result
     blocks[0 if series and series[-1].capacity else -1] += _footer(runs, verbose=verbose)
     return "\n\n".join(blocks)
@@ -47,10 +47,10 @@ def runs_summary(
 def drill_summary(ended: DrillEnded, load: ScenarioResult | None, *, verbose: bool) -> str:
     loads = [load] if load is not None else []
     lines = [
-        wrapped(headline(ended)),
+        wrap_for_terminal(headline(ended)),
         "",
         drill_table(ended),
-        *map(wrapped, system_caveat_lines(loads, verbose=verbose)),
+        *map(wrap_for_terminal, system_caveat_lines(loads, verbose=verbose)),
     ]
     return "\n".join(lines) + _footer(loads, verbose=verbose)
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from confman_tui.results.files.locust_stats import SUFFIX, read_stats
+from confman_tui.results.files.locust_stats import STATS_FILE_SUFFIX, read_stats
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.results.files.series_files import SERIES_SUFFIXES, read_series, series_document
 from confman_tui.results.files.summary import json_document, read_summary
@@ -20,7 +20,7 @@ from confman_tui.results.tables.series_table import series_table
 from confman_tui.settings import scenarios
 from confman_tui.settings.tiers import TIERS, split_tier_prefix
 
-_SUMMARY = "_summary.json"
+_SUMMARY_SUFFIX = "_summary.json"
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,7 +50,7 @@ def load(directory: Path) -> FolderResults:
     series: list[RunSeries] = []
     newest, cluster = float("-inf"), {}
     for name in names:
-        if name.endswith(_SUMMARY):
+        if name.endswith(_SUMMARY_SUFFIX):
             with _collecting_errors(problems):
                 result, document = read_summary(directory / name)
                 results[result.tier, result.name] = result
@@ -79,8 +79,8 @@ def _collecting_errors(problems: list[str]) -> Iterator[None]:
 
 def _tier_and_scenario(name: str) -> tuple[str, str] | None:
     """Parse a name such as ``small-write-1u_stats.csv``; None for other files."""
-    found = split_tier_prefix(name.removesuffix(SUFFIX))
-    return found if name.endswith(SUFFIX) and found is not None and found[1] else None
+    found = split_tier_prefix(name.removesuffix(STATS_FILE_SUFFIX))
+    return found if name.endswith(STATS_FILE_SUFFIX) and found is not None and found[1] else None
 
 
 def _sort_key(result: ScenarioResult) -> tuple[int, str, int, str]:

@@ -70,15 +70,15 @@ class SecondsBucket:
             ok_max=max(self.ok_max, later.ok_max),
             failed=Counter(self.failed) + Counter(later.failed) if later.failed else self.failed,
             failed_max=max(self.failed_max, later.failed_max),
-            p50_us=_greater(self.p50_us, later.p50_us),
-            p95_us=_greater(self.p95_us, later.p95_us),
-            p99_us=_greater(self.p99_us, later.p99_us),
-            max_us=_greater(self.max_us, later.max_us),
+            p50_us=_max_ignoring_none(self.p50_us, later.p50_us),
+            p95_us=_max_ignoring_none(self.p95_us, later.p95_us),
+            p99_us=_max_ignoring_none(self.p99_us, later.p99_us),
+            max_us=_max_ignoring_none(self.max_us, later.max_us),
             covers_stall=False,
         )
 
 
-def _greater(one: int | None, other: int | None) -> int | None:
+def _max_ignoring_none(one: int | None, other: int | None) -> int | None:
     if one is None:
         return other
     return one if other is None else max(one, other)

@@ -6,8 +6,8 @@ from confman_tui.core.errors import EXIT_NO_SUCCESS
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.load.run_model import RunOutcome
 
-CHECK = "locustfile"
-UNVERIFIED = "only probe and canary writes: the locustfile's own writes are not verified"
+LOCUSTFILE_CHECK = "locustfile"
+UNVERIFIED_WRITES_NOTE = "only probe and canary writes: the locustfile's own writes are not verified"
 
 
 def locustfile_finding(outcome: RunOutcome) -> Finding:
@@ -26,10 +26,17 @@ def locustfile_finding(outcome: RunOutcome) -> Finding:
         brief = summary = f"the locustfile set exit code {outcome.locustfile_exit_code}"
     elif outcome.invalid:
         return Finding(
-            CHECK, FindingStatus.WARNING, "a worker did not report to the end; the file's writes are not verified"
+            LOCUSTFILE_CHECK,
+            FindingStatus.WARNING,
+            "a worker did not report to the end; the file's writes are not verified",
         )
     else:
         return Finding(
-            CHECK, FindingStatus.PASSED, "no exceptions; the file's own writes are not verified", metrics=metrics
+            LOCUSTFILE_CHECK,
+            FindingStatus.PASSED,
+            "no exceptions; the file's own writes are not verified",
+            metrics=metrics,
         )
-    return Finding(CHECK, FindingStatus.FAILED, summary, EXIT_NO_SUCCESS, brief, metrics, Evidence(tuple(notes)))
+    return Finding(
+        LOCUSTFILE_CHECK, FindingStatus.FAILED, summary, EXIT_NO_SUCCESS, brief, metrics, Evidence(tuple(notes))
+    )

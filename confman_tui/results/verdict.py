@@ -27,7 +27,7 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdState
 from confman_tui.results.statistics.repeats import runs_of
-from confman_tui.results.task_errors import CHECK as LOCUSTFILE
+from confman_tui.results.task_errors import LOCUSTFILE_CHECK as LOCUSTFILE
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.settings.scenarios import DRILL_NAME
 
@@ -52,16 +52,16 @@ STOPPED_EARLY = "stopped early"
 STOPPED_IN_WARMUP = "stopped in warm-up"
 OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
 """The exit codes that too high a rate causes."""
-NO_ROUND = "no round checked"
+NO_ROUND_CHECKED = "no round checked"
 _LEGACY_SHORT_REASONS = {
-    "no round could be judged": NO_ROUND,
+    "no round could be judged": NO_ROUND_CHECKED,
     " did not come back: ": NOT_BACK,
     " holds could not be shown": "downtime limit not checked",
     " s was broken in ": "unavailable too long",
     "the program was ended while it ran": "interrupted",
 }
 """Maps a fragment of a reason's full text to its short form, which releases up to 0.2.0 omitted or saved wrongly."""
-_LABELS = {
+_DISPLAY_LABELS = {
     "marked": "passed with warnings",
     "not judged": "inconclusive",
     "unavailable too long": "write downtime over the limit",
@@ -76,7 +76,7 @@ _LABELS = {
 
 def label_of(value: str) -> str:
     """Return the display label of a state or short reason. Files store the raw value, which scripts compare."""
-    return _LABELS.get(value, value)
+    return _DISPLAY_LABELS.get(value, value)
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,10 +117,12 @@ def short_reason(reason: ExitReason) -> str:
     saved = next((word for part, word in _LEGACY_SHORT_REASONS.items() if part in reason.text), "")
     if saved and reason.word in ("", NO_SUCCESS, "unavailable too long"):
         return saved
-    return reason.word or one_line(bare_text(reason).partition(": ")[0], 40)  # only old saved runs have no word
+    return reason.word or one_line(
+        text_without_drill_prefix(reason).partition(": ")[0], 40
+    )  # only old saved runs have no word
 
 
-def bare_text(reason: ExitReason) -> str:
+def text_without_drill_prefix(reason: ExitReason) -> str:
     return reason.text.removeprefix(f"{DRILL_NAME}: ")
 
 

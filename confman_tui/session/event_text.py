@@ -33,7 +33,7 @@ from confman_tui.results.timeline.run_timeline import (
     election_cause_text,
     election_text,
     fault_text,
-    recovery_cost_text,
+    recovery_impact_text,
     recovery_steps_text,
     stalled_writes_text,
 )
@@ -98,7 +98,7 @@ def line_of(event: Event, name: NodeNamer, known: Collection[float], now: float)
     ``known`` holds the start times of the elections already logged. ``now`` is the time for events that have none."""
     match event:
         case FactObserved(fact):
-            return _fact_line(fact, name)
+            return _cluster_change_line(fact, name)
         case HealthChanged():
             return _health_line(event)
         case FaultCaused(fault):
@@ -207,7 +207,7 @@ def sweep_refusal_text(event: SweepRefused) -> str:
     )
 
 
-def _fact_line(fact: Fact, name: NodeNamer) -> EventLine:
+def _cluster_change_line(fact: Fact, name: NodeNamer) -> EventLine:
     if fact.kind.changes_membership:
         return EventLine(fact.at, "±", fact.detail, Topic.CLUSTER, Level.INFO)
     node = name(fact.node)
@@ -244,7 +244,7 @@ def _node_recovery_line(recovery: NodeRecovery, name: NodeNamer) -> EventLine | 
     """Return a line that lists the steps of a node's recovery or, once that is over, its effect on clients, if any."""
     node, at = name(recovery.node), recovery.at + (recovery.total_s or 0.0)
     if recovery.over:
-        cost = recovery_cost_text(recovery)
+        cost = recovery_impact_text(recovery)
         return EventLine(at, "↘", f"recovery of {node}: {cost}", Topic.CLUSTER, Level.WARNING) if cost else None
     level = Level.INFO if recovery.follows_s is not None else Level.WARNING
     return EventLine(at, "←", f"recovery of {node}: {recovery_steps_text(recovery)}", Topic.CLUSTER, level)

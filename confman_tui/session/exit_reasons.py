@@ -20,7 +20,7 @@ class ExitReasons:
     def __init__(self) -> None:
         self._reasons: dict[ExitReason, bool] = {}
         """Each reason once, and whether it was already printed."""
-        self._repeated: list[ExitReason] = []
+        self._reasons_of_latest_repeat: list[ExitReason] = []
         """When a scenario is repeated, each run's verdict covers all repeats so far and so replaces these reasons."""
 
     @property
@@ -53,14 +53,14 @@ class ExitReasons:
                 result.catalogue_name != DRILL_NAME
             ):  # the drill's own verdict includes its load
                 if len(result.repeats) > 1:
-                    for reason in self._repeated:
+                    for reason in self._reasons_of_latest_repeat:
                         self._reasons.pop(reason, None)
-                self._repeated = [
+                self._reasons_of_latest_repeat = [
                     ExitReason(one.code, f"{result.name}: {one.text}")
                     for one in (trial_reasons(result) if event.trial else verdict_of(result).reasons)
                     if one.code not in _IGNORED_VERDICT_CODES
                 ]
-                self._add_all(self._repeated)
+                self._add_all(self._reasons_of_latest_repeat)
             case SeriesEnded(series) if series.capacity is not None:
                 self._add_all(one for one in capacity_reasons(series, series.capacity) if one.code)
             case DrillEnded():

@@ -27,7 +27,7 @@ from confman_tui.session.cluster_access.connect_errors import environment_hint
 from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo, start_demo
 from confman_tui.session.cluster_access.data_hashes import compare_again, with_data_compared
 from confman_tui.session.cluster_access.identify import find_cluster
-from confman_tui.session.cluster_access.one_cluster import refuse_contradictions
+from confman_tui.session.cluster_access.one_cluster import refuse_inconsistent_members
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.saving.amending import add_late_phantoms
@@ -35,7 +35,7 @@ from confman_tui.session.saving.late_writes import LateCheck
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.saving.run_saver import RunSaver
 from confman_tui.session.shutdown_deadline import ShutdownDeadline
-from confman_tui.session.workers import SETTLE_S, WorkerWait, worker_plan
+from confman_tui.session.workers import WORKER_REPORT_WAIT_S, WorkerWait, worker_plan
 from confman_tui.settings import Settings, volume
 from confman_tui.settings.setting import MONITORING
 from confman_tui.settings.volume import UnconfirmedVolumeError, Volume
@@ -297,7 +297,7 @@ class Session:
             health = cluster.monitor.health.refresh(cluster.monitor.view)
         elif self._hashes_compared_on is not cluster and not self.stopping():
             health = await with_data_compared(cluster, health, requested=False)
-        refuse_contradictions(health)
+        refuse_inconsistent_members(health)
         self._hashes_compared_on = cluster
 
     def _start_engine(self) -> None:
@@ -316,7 +316,7 @@ class Session:
         """Wait for the workers, or until a stop. Raises WorkerError if one can't be started or too few join."""
         plan = worker_plan(self.settings)
         if plan.size:
-            self.cluster.monitor.recorder.stream.settle_s = SETTLE_S
+            self.cluster.monitor.recorder.stream.settle_s = WORKER_REPORT_WAIT_S
         try:
             await self._worker_wait.wait_for_workers(plan, self.stop_requested)
         except WorkerError:

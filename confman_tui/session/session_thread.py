@@ -17,7 +17,7 @@ from confman_tui.faults.confirmation import preview_drill
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo
-from confman_tui.session.cluster_access.data_hashes import show_comparison
+from confman_tui.session.cluster_access.data_hashes import compare_and_publish_result
 from confman_tui.session.events import Phase, PhaseChanged, Sink
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import changes
@@ -33,8 +33,8 @@ from confman_tui.settings.volume import Volume
 CLOSE_WITHIN_S = 4.5
 """Time limit of the cleanup after the user has quit the TUI; remaining data is reported at the next start."""
 
-_OPEN = Activity("finding the cluster", lambda session: session.open(), preparing=True)
-_OPEN_DEMO = Activity("starting the demo cluster", lambda session: session.open(demo=True), preparing=True)
+_FIND_CLUSTER_ACTIVITY = Activity("finding the cluster", lambda session: session.open(), preparing=True)
+_START_DEMO_ACTIVITY = Activity("starting the demo cluster", lambda session: session.open(demo=True), preparing=True)
 
 
 class SessionThread:
@@ -46,9 +46,9 @@ class SessionThread:
         self._thread: threading.Thread | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self._session: Session | None = None
-        self._warned_of_quorum: tuple[FaultKind, str] | None = None
+        self._fault_previewed_as_losing_quorum: tuple[FaultKind, str] | None = None
         self._activities: Activities | None = None
-        self._quit: asyncio.Event | None = None
+        self._quit_event_on_loop: asyncio.Event | None = None
         self._quit_requested = threading.Event()
         self._sink: Sink = lambda event: None
         self._crash: BaseException | None = None
@@ -83,15 +83,15 @@ class SessionThread:
 
     async def _main(self, taking_commands: threading.Event) -> None:
         self._loop = asyncio.get_running_loop()
-        self._quit = asyncio.Event()
+        self._quit_event_on_loop = asyncio.Event()
         session = self._session = session_for(self._settings, self._sink, self._make_demo, interactive=True)
         activities = self._activities = Activities(session, session.show)
-        activities.begin(_OPEN)
+        activities.begin(_FIND_CLUSTER_ACTIVITY)
         taking_commands.set()
         if self._quit_requested.is_set():
-            self._quit.set()
+            self._quit_event_on_loop.set()
         try:
-            await self._quit.wait()
+            await self._quit_event_on_loop.wait()
             await activities.end(STOP_WITHIN_S)
             with contextlib.suppress(TimeoutError):
                 await session.close(within_s=CLOSE_WITHIN_S)
@@ -154,14 +154,14 @@ class SessionThread:
         self._post(Activities.begin, Activity("removing leftovers", changes.remove_leftovers))
 
     def compare_data(self) -> None:
-        comparison = Activity("comparing the data", lambda session: show_comparison(session.cluster))
+        comparison = Activity("comparing the data", lambda session: compare_and_publish_result(session.cluster))
         self._post(Activities.begin, comparison)
 
     def retry(self) -> None:
-        self._post(Activities.begin, _OPEN)
+        self._post(Activities.begin, _FIND_CLUSTER_ACTIVITY)
 
     def start_demo(self) -> None:
-        self._post(Activities.begin_instead_of_opening, _OPEN_DEMO)
+        self._post(Activities.begin_instead_of_opening, _START_DEMO_ACTIVITY)
 
     def stop(self) -> None:
         self._post(Activities.stop)
@@ -200,7 +200,7 @@ class SessionThread:
 
     def cause_fault(self, kind: FaultKind, node: str, peer: str = "") -> None:
         # Another node may have failed while the confirmation was open.
-        warned, self._warned_of_quorum = self._warned_of_quorum == (kind, node), None
+        warned, self._fault_previewed_as_losing_quorum = self._fault_previewed_as_losing_quorum == (kind, node), None
         self._post(Activities.cause_fault, kind, node, not warned, peer)
 
     def revive(self) -> None:
@@ -219,7 +219,7 @@ class SessionThread:
 
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
         plan = self._injector().preview(kind, node, peer)
-        self._warned_of_quorum = (kind, node) if plan.removes_quorum else None
+        self._fault_previewed_as_losing_quorum = (kind, node) if plan.removes_quorum else None
         return plan
 
     def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
@@ -238,7 +238,7 @@ class SessionThread:
 
     def quit(self) -> None:
         self._quit_requested.set()
-        quit_event, loop = self._quit, self._loop
+        quit_event, loop = self._quit_event_on_loop, self._loop
         if quit_event is not None and loop is not None:
             with contextlib.suppress(RuntimeError):  # the loop is closed
                 loop.call_soon_threadsafe(quit_event.set)

@@ -14,7 +14,7 @@ from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, 
 from confman_tui.settings import Settings, worker_token
 
 PROGRESS_INTERVAL_S = 0.5
-SETTLE_S = 0.2
+WORKER_REPORT_WAIT_S = 0.2
 """How long to wait for the workers' reports of their writes before a period is evaluated. Workers batch writes for 20
 ms and may be slow on a busy machine. It must be shorter than the waits at the end of a run and of a drill's round."""
 
@@ -55,7 +55,7 @@ class WorkerWait:
         self._engine = engine
         self._emit = emit
         self._clock = clock
-        self._announced = ""
+        self._announced_address = ""
         self._reported_at: float | None = None
 
     async def wait_for_workers(self, plan: WorkerPlan, stop: asyncio.Event) -> None:
@@ -87,8 +87,8 @@ class WorkerWait:
                 PhaseChanged(Phase.GATHERING, at, f"{progress.wanted} worker{'s' if progress.wanted > 1 else ''}")
             )
             self._reported_at = at - PROGRESS_INTERVAL_S
-        if plan.remote and progress.address != self._announced:
-            self._announced = progress.address
+        if plan.remote and progress.address != self._announced_address:
+            self._announced_address = progress.address
             if warning := public_bind_warning(plan):
                 self._emit(NoticeGiven(Level.WARNING, warning, at))
             self._emit(NoticeGiven(Level.INFO, join_command_text(plan, progress.address), at))

@@ -68,7 +68,7 @@ def make_consistent(draft: Draft) -> None:
     _resolve_demo_system(draft)
     _resolve_demo_ports(draft)
     resolve_demo_timing(draft)
-    draft.values["demo_relay"] = _needs_relay(draft)
+    draft.values["demo_relay"] = _needs_peer_proxy(draft)
     draft.values["poll_alert_s"] = min(draft.values["poll_alert_s"], draft.values["poll_s"])
     _resolve_series(draft)
     given = tuple(dict.fromkeys(draft.values["thresholds"]))
@@ -240,7 +240,7 @@ def _resolve_demo_system(draft: Draft) -> None:
         values["demo_ports"] = ()  # the user's own etcd may be on the default ports
 
 
-def _needs_relay(draft: Draft) -> bool:
+def _needs_peer_proxy(draft: Draft) -> bool:
     """Return whether the demo's etcd peers must talk through a TCP proxy. It costs CPU, so it is used only to add
     latency or if network faults may be injected."""
     values = draft.values

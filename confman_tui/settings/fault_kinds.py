@@ -51,20 +51,20 @@ ROLLING_RESTART = "rolling-restart"
 ENDS_PROCESS = (FaultKind.KILL, FaultKind.STOP)
 COMMON_FAULTS = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, FaultKind.STOP)
 """Kinds offered in dialogs; the others are only available by name (``--fault``, ``--faults``)."""
-ONE_WAY = (FaultKind.MUTE, FaultKind.DEAFEN)
+ONE_WAY_FAULTS = (FaultKind.MUTE, FaultKind.DEAFEN)
 DEGRADES_LINKS = (FaultKind.SLOW, FaultKind.LOSE)
 """Kinds that take an amount (a delay or a share of lost messages). They impair a node but leave it in the cluster."""
-DROPS_MESSAGES = (*ONE_WAY, FaultKind.LOSE)
+DROPS_MESSAGES = (*ONE_WAY_FAULTS, FaultKind.LOSE)
 """Kinds that need access to single Raft messages."""
-REMOVES_NODE = (*COMMON_FAULTS, *ONE_WAY)
+REMOVES_NODE = (*COMMON_FAULTS, *ONE_WAY_FAULTS)
 """Kinds that separate a node from the others."""
-CUT_OFF = (FaultKind.ISOLATE, *ONE_WAY)
+ISOLATING_FAULTS = (FaultKind.ISOLATE, *ONE_WAY_FAULTS)
 """Kinds that separate a node but leave its process and its HTTP alone."""
 PARTIAL = (*DEGRADES_LINKS, FaultKind.PARTITION)
 """Kinds under which the leader may remain leader."""
 ALL_FAULTS = (*REMOVES_NODE, *PARTIAL)
 """All faults, without the kinds that undo them."""
-LINK_FAULTS = (*CUT_OFF, *PARTIAL)
+LINK_FAULTS = (*ISOLATING_FAULTS, *PARTIAL)
 UNDONE_BY = {
     **dict.fromkeys(ENDS_PROCESS, FaultKind.RESTART),
     FaultKind.PAUSE: FaultKind.RESUME,
@@ -74,7 +74,7 @@ DEFAULT_DELAY_S = 0.2
 DEFAULT_LOSS_SHARE = 0.2
 
 
-def drill_kind(fault: str) -> FaultKind:
+def fault_kind_of_drill(fault: str) -> FaultKind:
     return FaultKind.STOP if fault == ROLLING_RESTART else FaultKind(fault)
 
 

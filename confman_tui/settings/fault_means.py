@@ -15,7 +15,7 @@ from confman_tui.settings.fault_kinds import (
     ROLLING_RESTART,
     UNDONE_BY,
     FaultKind,
-    drill_kind,
+    fault_kind_of_drill,
 )
 from confman_tui.settings.values import text
 from confman_tui.systems import ETCD
@@ -141,7 +141,7 @@ class FaultMeans:
         return "a cluster that is not the demo's needs --allow-faults (for nodes on this machine) or --fault-cmd"
 
     def why_drill_unsupported(self, fault: str) -> str:
-        return self.why_unsupported(drill_kind(fault)) or (
+        return self.why_unsupported(fault_kind_of_drill(fault)) or (
             self.why_unsupported(FaultKind.RESTART) if fault == ROLLING_RESTART else ""
         )
 

@@ -14,13 +14,20 @@ from random import Random
 
 from confman_tui.core.quorum import quorum_of
 from confman_tui.core.text_encoding import decode_text
-from confman_tui.settings.fault_kinds import ALL_FAULTS, ENDS_PROCESS, ONE_WAY, REMOVES_NODE, UNDONE_BY, FaultKind
+from confman_tui.settings.fault_kinds import (
+    ALL_FAULTS,
+    ENDS_PROCESS,
+    ONE_WAY_FAULTS,
+    REMOVES_NODE,
+    UNDONE_BY,
+    FaultKind,
+)
 from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.values import file, quote_input, seconds
 
 REVIVE = "revive"
 LEADER, FOLLOWER, MAJORITY, ALL = "leader", "follower", "majority", "all"
-NODE = "node:"
+NODE_TARGET_PREFIX = "node:"
 EXAMPLE = "kill leader @10s for 8s"
 MAX_STEPS = 1000
 MAX_DELAY_S = 10.0
@@ -67,7 +74,7 @@ class FaultStep:
     @property
     def number(self) -> int | None:
         """The N of a ``node:N`` target; None for any other target."""
-        return int(self.target.removeprefix(NODE)) if self.target.startswith(NODE) else None
+        return int(self.target.removeprefix(NODE_TARGET_PREFIX)) if self.target.startswith(NODE_TARGET_PREFIX) else None
 
     @property
     def both_directions(self) -> tuple[FaultStep, ...]:
@@ -163,8 +170,10 @@ def _parse_step(text: str) -> FaultStep:
         raise ScheduleError(f"{quote_input(text)}: {how}, such as partition leader from follower @5s")
     targets = (ALL,) if verb == REVIVE else (LEADER, FOLLOWER) if peer else (LEADER, FOLLOWER, MAJORITY)
     for end in (target, peer or target):
-        if end not in targets and not re.fullmatch(rf"(?a){NODE}[1-9][0-9]{{0,2}}", end):
-            raise ScheduleError(f"{quote_input(text)}: {verb} takes {', '.join(targets)} or {NODE}N, N from 1 on")
+        if end not in targets and not re.fullmatch(rf"(?a){NODE_TARGET_PREFIX}[1-9][0-9]{{0,2}}", end):
+            raise ScheduleError(
+                f"{quote_input(text)}: {verb} takes {', '.join(targets)} or {NODE_TARGET_PREFIX}N, N from 1 on"
+            )
     if match["delay"] and verb != FaultKind.SLOW:
         raise ScheduleError(f"{quote_input(text)}: only slow takes a time with by, such as slow follower by 200ms @5s")
     if match["share"] and verb != FaultKind.LOSE:
@@ -232,7 +241,7 @@ def _check_quorum(schedule: Schedule, nodes: int) -> None:
     for number, step in enumerate(schedule):
         if step.kind is None:
             lasting = [one for one in lasting if step.target not in (ALL, one.target)]
-        elif step.kind in REMOVES_NODE and step.for_s is None and not _revived(schedule[number:], step):
+        elif step.kind in REMOVES_NODE and step.for_s is None and not _is_revived_later(schedule[number:], step):
             if step.number is None or step.number not in [one.number for one in lasting]:
                 lasting.append(step)
             taken = sum(quorum_of(nodes) if one.target == MAJORITY else 1 for one in lasting)
@@ -246,7 +255,7 @@ def _check_quorum(schedule: Schedule, nodes: int) -> None:
                 )
 
 
-def _revived(later: Schedule, step: FaultStep) -> bool:
+def _is_revived_later(later: Schedule, step: FaultStep) -> bool:
     return any(one.kind is None and one.target in (ALL, step.target) for one in later)
 
 
@@ -264,7 +273,7 @@ def random_schedule(count: int, seed: int, length_s: float, nodes: int, means: F
         FaultKind.PAUSE,
         FaultKind.KILL,
         FaultKind.ISOLATE,
-        *ONE_WAY,
+        *ONE_WAY_FAULTS,
         FaultKind.SLOW,
         FaultKind.LOSE,
     )

@@ -11,9 +11,9 @@ from string import ascii_uppercase
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.scenarios import Scenario, Target
 from confman_tui.settings.workload import Workload
-from confman_tui.settings.workload_file import name_from
+from confman_tui.settings.workload_file import scenario_name_from_stem
 
-USERS, DURATION_S = 10, 15.0
+DEFAULT_USERS, DEFAULT_DURATION_S = 10, 15.0
 KEYS = ascii_uppercase
 """The keyboard keys that start the locustfiles in the TUI, in order."""
 
@@ -27,9 +27,9 @@ def locustfile_scenarios(paths: Iterable[str], workload: Scenario | None) -> tup
     for key, path in zip(KEYS, files, strict=False):
         if not (path.suffix == ".py" and os.path.isfile(path)):  # noqa: PTH113 (it never raises)
             raise UsageError(f"--locustfile: {path} is not a Python file; name an existing .py file")
-        name = name_from(path.stem)
+        name = scenario_name_from_stem(path.stem)
         if taken.setdefault(name, str(path)) != str(path):
             raise UsageError(f"--locustfile: {path} and {taken[name]} are both the scenario {name}; rename one")
         load = replace(Workload.put_get(0.5), name=name, locustfile=str(path))
-        found.append(Scenario(key, name, USERS, DURATION_S, Target.ANY, workload=load))
+        found.append(Scenario(key, name, DEFAULT_USERS, DEFAULT_DURATION_S, Target.ANY, workload=load))
     return tuple(found)

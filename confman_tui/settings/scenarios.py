@@ -116,22 +116,26 @@ CATALOGUE: tuple[Scenario, ...] = (
     Scenario("8", "watch-10u", 10, 15.0, Target.LEADER, workload=Workload(*_PACED_PUTS, watchers=10)),
     Scenario("9", "lease-10u", 10, 15.0, Target.LEADER, workload=Workload(*_PACED_PUTS, leases=10)),
 )
-STREAM_PER_USER = ("watch-10u", "lease-10u")
+WATCHER_OR_LEASE_PER_USER = ("watch-10u", "lease-10u")
 """The scenarios that have as many watchers or leases as users."""
 
 
-WORKLOAD_KEY = "0"
+WORKLOAD_HOTKEY = "0"
 
 
-def custom(workload: Workload, users: int = 10, duration_s: float = 30.0, rate: float | None = None) -> Scenario:
+def scenario_from_workload(
+    workload: Workload, users: int = 10, duration_s: float = 30.0, rate: float | None = None
+) -> Scenario:
     target = Target.LEADER if workload.write_share == 1 else Target.ANY
-    return Scenario(WORKLOAD_KEY, workload.name, users, duration_s, target, workload=workload, rate=rate)
+    return Scenario(WORKLOAD_HOTKEY, workload.name, users, duration_s, target, workload=workload, rate=rate)
 
 
 def _ycsb(name: str, reads: float, updates: float) -> Scenario:
     """Build a YCSB core workload. Its record of ten 100-byte fields is one value here."""
     mix = {OperationKind.GET: reads, OperationKind.OVERWRITE: updates}
-    return custom(Workload(mix, keys=1000, distribution=Distribution.ZIPFIAN, value_sizes=((1000, 1),), name=name))
+    return scenario_from_workload(
+        Workload(mix, keys=1000, distribution=Distribution.ZIPFIAN, value_sizes=((1000, 1),), name=name)
+    )
 
 
 _KUBERNETES = Workload(
@@ -147,7 +151,7 @@ leases and ConfigMaps."""
 PRESETS: tuple[Scenario, ...] = (
     _ycsb("ycsb-a", 50, 50),
     _ycsb("ycsb-b", 95, 5),
-    custom(_KUBERNETES, rate=15.0),
+    scenario_from_workload(_KUBERNETES, rate=15.0),
 )
 
 

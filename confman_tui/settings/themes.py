@@ -34,7 +34,7 @@ THEMES = (
 """Textual's own themes, listed here so that a wrong name is refused before the TUI opens."""
 
 
-def chosen_last(file: Path | None = None) -> str | None:
+def last_chosen_theme(file: Path | None = None) -> str | None:
     file = file or paths.theme_file()
     try:
         # reading a pipe would block

@@ -50,8 +50,8 @@ def load_workload(source: str) -> Scenario:
 def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
     """Build the scenario that a parsed file describes; ``stem`` is the file's name. Raises ValueError."""
     given = {
-        field: _parse_field(field, FIELDS[field], value)
-        for field, value in _normalise_keys(document, FIELDS, "field").items()
+        field: _parse_field(field, PARSER_BY_FIELD[field], value)
+        for field, value in _normalise_keys(document, PARSER_BY_FIELD, "field").items()
     }
     if "operations" not in given:
         raise ValueError("the table [operations] is missing; it holds weights such as get = 95 and overwrite = 5")
@@ -61,7 +61,7 @@ def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
     if given.get("list_size", 0) > keys:
         raise ValueError(f"list_size is {given['list_size']}, but there are only {keys} keys")
     workload = Workload(
-        name=given.get("name") or name_from(stem),
+        name=given.get("name") or scenario_name_from_stem(stem),
         mix=given["operations"],
         keys=keys,
         **{_ATTRIBUTE_BY_FIELD.get(field, field): value for field, value in given.items() if field in _OPTIONAL_FIELDS},
@@ -69,7 +69,7 @@ def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
     pace = {
         _ATTRIBUTE_BY_FIELD.get(field, field): given[field] for field in ("users", "duration", "rate") if field in given
     }
-    return scenarios.custom(workload, **pace)
+    return scenarios.scenario_from_workload(workload, **pace)
 
 
 def _normalise_keys(table: Mapping[str, object], known: Collection[str], what: str) -> dict[str, object]:
@@ -79,7 +79,7 @@ def _normalise_keys(table: Mapping[str, object], known: Collection[str], what: s
         if name in found:
             raise ValueError(f"{name} is set twice; leave one of the two out")
         if name not in known:
-            if name in FIELDS:
+            if name in PARSER_BY_FIELD:
                 raise ValueError(f"{name} is not an operation; move it above the first table")
             if name in tuple(OperationKind):
                 raise ValueError(f"{name} belongs in the table [operations]")
@@ -173,7 +173,7 @@ def _parse_name(text: str) -> str:
     return name
 
 
-def name_from(stem: str) -> str:
+def scenario_name_from_stem(stem: str) -> str:
     name = re.sub(r"[^a-z0-9]+", "-", stem.lower()).strip("-")
     if not name[:1].isalpha() or _is_reserved(name):
         name = f"workload-{name}"
@@ -185,7 +185,7 @@ def _is_reserved(name: str) -> bool:
     return scenarios.name_with_users(name, 1) in {scenarios.name_with_users(other, 1) for other in taken}
 
 
-FIELDS: Mapping[str, Callable[[object], Any]] = {
+PARSER_BY_FIELD: Mapping[str, Callable[[object], Any]] = {
     "name": _scalar_parser(_parse_name),
     "operations": _parse_operations,
     "keys": _count_parser(1, MAX_KEYS),

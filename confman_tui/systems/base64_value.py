@@ -13,22 +13,26 @@ _PADDING: Final = ord("=")
 class EncodedValue:
     """Finds a known value in a response by comparing base64 bytes, at a tenth of the cost of decoding."""
 
-    __slots__ = ("_beginning", "_ending", "_length")
+    __slots__ = ("_encoded_prefix", "_padding_and_quote", "_unpadded_length")
 
     def __init__(self, known: KnownValue, compared: int) -> None:
         """Prepare to compare at most the first ``compared`` characters of the value, and its length."""
         size = min(known.size, compared)
         # the base64 of a beginning is the beginning of the base64, if three divides its length
         first = known.first(size if size == known.size else size - size % 3)
-        self._beginning = b64encode(first.encode())
-        self._ending = b"=" * (-known.size % 3) + b'"'
-        self._length = (known.size * 4 + 2) // 3
+        self._encoded_prefix = b64encode(first.encode())
+        self._padding_and_quote = b"=" * (-known.size % 3) + b'"'
+        self._unpadded_length = (known.size * 4 + 2) // 3
 
     def is_behind(self, body: bytes, name: bytes, start: int) -> bool:
         """Return whether the value follows the first occurrence of the field ``name`` in ``body[start:]``."""
         at = body.find(name, start) + len(name)
-        end = at + self._length
-        return body.startswith(self._beginning, at) and body.startswith(self._ending, end) and body[end - 1] != _PADDING
+        end = at + self._unpadded_length
+        return (
+            body.startswith(self._encoded_prefix, at)
+            and body.startswith(self._padding_and_quote, end)
+            and body[end - 1] != _PADDING
+        )
 
 
 def text_of(encoded: object) -> str:

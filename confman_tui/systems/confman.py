@@ -235,34 +235,34 @@ class _Read:
     """Reads one key. `is_in` checks a response by its expected first bytes (0.2 µs), and parses it only if they
     differ."""
 
-    __slots__ = ("_head", "_key", "_known", "_namespace", "_quote_at", "request")
+    __slots__ = ("_closing_quote_offset", "_expected_prefix", "_expected_value", "_key", "_namespace", "request")
 
     def __init__(self, namespace: str, key: str, known: KnownValue | None, compared: int) -> None:
         self.request = Request("GET", entry_path(namespace, key), None, _NO_HEADERS)
         self._namespace = namespace
         self._key = key
-        self._known = known
-        self._head = _response_prefix(namespace, key)
-        self._quote_at = 0
+        self._expected_value = known
+        self._expected_prefix = _response_prefix(namespace, key)
+        self._closing_quote_offset = 0
         if known is not None:
-            self._head += b'"value":"'
-            self._quote_at = len(self._head) + known.size
-            self._head += known.first(min(known.size, compared)).encode()
+            self._expected_prefix += b'"value":"'
+            self._closing_quote_offset = len(self._expected_prefix) + known.size
+            self._expected_prefix += known.first(min(known.size, compared)).encode()
 
     def is_in(self, body: bytes | None) -> bool:
         if body and body.endswith(b"}"):
-            at = self._quote_at
-            if body.startswith(self._head):
+            at = self._closing_quote_offset
+            if body.startswith(self._expected_prefix):
                 if not at or body[at : at + 1] == b'"':
                     return True
             elif at:
                 body = body.replace(_ESCAPED_PLUS, b"+")
-                if body.startswith(self._head) and body[at : at + 1] == b'"':
+                if body.startswith(self._expected_prefix) and body[at : at + 1] == b'"':
                     return True
         entry = _parse_entry(body, self._namespace, self._key)
-        if entry is None or self._known is None:
+        if entry is None or self._expected_value is None:
             return entry is not None
-        return bool(entry["value"] == self._known.first(self._known.size))
+        return bool(entry["value"] == self._expected_value.first(self._expected_value.size))
 
     def value(self, body: bytes) -> str | None:
         entry = _parse_entry(body, self._namespace, self._key)
@@ -274,11 +274,11 @@ class _Read:
 class _JsonListing(Generic[_T]):
     def __init__(self, path: str, make: Callable[[Any], _T]) -> None:
         self.request: Request | None = Request("GET", path)
-        self._make = make
+        self._convert_item = make
         self._parser = ListParser()
 
     def feed(self, data: bytes) -> Iterator[_T]:
-        return map(self._make, self._parser.feed(data))
+        return map(self._convert_item, self._parser.feed(data))
 
     def end(self) -> Sequence[_T]:
         self.request = None
@@ -297,25 +297,25 @@ class _KeyCount:
         self.request: Request | None = Request("GET", "/api/v1/configs")
         # In JSON, a quote inside a string is escaped, so these bytes occur only where an entry names its namespace.
         exclusion = f'(?!(?:{"|".join(map(re.escape, without))})")' if without else ""
-        self._entry = re.compile(rf'"ns"\s*:\s*"{exclusion}{re.escape(beginning)}'.encode())
-        self._tail = b""
-        self._begun = False
+        self._entry_pattern = re.compile(rf'"ns"\s*:\s*"{exclusion}{re.escape(beginning)}'.encode())
+        self._overlap = b""
+        self._list_started = False
 
     def feed(self, data: bytes) -> Iterator[int]:
-        if not self._begun and (data := data.lstrip()):
-            self._begun = True
+        if not self._list_started and (data := data.lstrip()):
+            self._list_started = True
             if not data.startswith(b"["):
                 raise ValueError("no list")
-        data = self._tail + data
+        data = self._overlap + data
         whole = max(0, len(data) - self._OVERLAP_BYTES)
-        self._tail = data[whole:]
-        yield sum(1 for match in self._entry.finditer(data) if match.start() < whole)
+        self._overlap = data[whole:]
+        yield sum(1 for match in self._entry_pattern.finditer(data) if match.start() < whole)
 
     def end(self) -> Iterator[int]:
         self.request = None
-        if not self._begun:
+        if not self._list_started:
             raise ValueError("no list")
-        yield sum(1 for _ in self._entry.finditer(self._tail))
+        yield sum(1 for _ in self._entry_pattern.finditer(self._overlap))
 
 
 def _string_field(item: Any, name: str) -> str:

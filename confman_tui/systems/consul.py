@@ -344,8 +344,8 @@ class _StatusReader:
         self.status_request = consul.status_request
         self._known: Status | None = None
         self._polls_since_change = 0
-        self._may_list = True
-        self._errors = 0
+        self._may_list_servers = True
+        self._consecutive_errors = 0
 
     def status(self, code: int, body: bytes) -> Status | None:
         sent, self.status_request = self.status_request, self._consul.status_request
@@ -362,14 +362,14 @@ class _StatusReader:
                 votes = [one["Voter"] for one in json.loads(body)["Servers"] if one["Address"] == known.member]
                 known = self._known = replace(known, ready=bool(votes), learner=bool(votes) and not any(votes))
             except (ValueError, KeyError, TypeError, RecursionError):
-                self._may_list = False
+                self._may_list_servers = False
         else:
             known = self._known = self._consul.status(code, body)
             if known.proxy:
                 self.status_request = _LEADER_REQUEST
                 return None
             # without a leader, a server that has just started blocks that request for 7 s
-            if known.leader is not None and self._may_list:
+            if known.leader is not None and self._may_list_servers:
                 self.status_request = _SERVERS_REQUEST
                 return None
         due = sent is _LEADER_REQUEST and (
@@ -384,10 +384,10 @@ class _StatusReader:
     def _client_agent_status(self, known: Status, code: int, body: bytes) -> Status | None:
         """Return a client agent's status, retrying errors: the agent tries another server each time."""
         self.status_request = _LEADER_REQUEST
-        if code != 200 and self._errors < _AGENT_RETRIES:
-            self._errors += 1
+        if code != 200 and self._consecutive_errors < _AGENT_RETRIES:
+            self._consecutive_errors += 1
             return None
-        self._errors = 0
+        self._consecutive_errors = 0
         leader = line(body.decode("utf-8", "replace")).strip('"') if code == 200 else ""
         return replace(known, ready=bool(leader), leader=leader or None)
 
@@ -409,24 +409,30 @@ class _Writer:
 class _Read:
     """Reads one key. `is_in` checks that a response has the expected key and value, by a byte search before parsing."""
 
-    __slots__ = ("_encoded", "_head", "_key", "_known", "request")
+    __slots__ = ("_base64_matcher", "_expected_key_field", "_expected_value", "_key", "request")
 
     def __init__(self, key: str, known: KnownValue | None, compared: int, consistency: str) -> None:
         self.request = Request("GET", _path(key) + _QUERY_BY_CONSISTENCY[consistency], None, _NO_HEADERS)
         self._key = key
-        self._known = known
-        self._head = b'"Key":' + json.dumps(key, ensure_ascii=False).encode("utf-8", "surrogatepass") + b","
-        self._encoded = None if known is None else EncodedValue(known, compared)
+        self._expected_value = known
+        self._expected_key_field = (
+            b'"Key":' + json.dumps(key, ensure_ascii=False).encode("utf-8", "surrogatepass") + b","
+        )
+        self._base64_matcher = None if known is None else EncodedValue(known, compared)
 
     def is_in(self, body: bytes | None) -> bool:
-        at = body.find(self._head) if body and body.rstrip().endswith(b"]") else -1
-        if body and at >= 0 and (self._encoded is None or self._encoded.is_behind(body, _VALUE_FIELD, at)):
+        at = body.find(self._expected_key_field) if body and body.rstrip().endswith(b"]") else -1
+        if (
+            body
+            and at >= 0
+            and (self._base64_matcher is None or self._base64_matcher.is_behind(body, _VALUE_FIELD, at))
+        ):
             return True
         try:
             value = self.value(body or b"")
         except ValueError:
             return False
-        return self._known is None or value == self._known.first(self._known.size)
+        return self._expected_value is None or value == self._expected_value.first(self._expected_value.size)
 
     def value(self, body: bytes) -> str | None:
         try:
@@ -445,11 +451,11 @@ class _PrefixListing(Generic[_T]):
         self, beginning: str, how: str, make: Callable[[Any], _T | None], consistency: str = _CONSISTENT
     ) -> None:
         self.request: Request | None = Request("GET", f"{_path(beginning)}?{how}&{consistency}")
-        self._make = make
+        self._convert_item = make
         self._parser = ListParser()
 
     def feed(self, data: bytes) -> Iterator[_T]:
-        return (made for item in self._parser.feed(data) if (made := self._make(item)) is not None)
+        return (made for item in self._parser.feed(data) if (made := self._convert_item(item)) is not None)
 
     def end(self) -> Sequence[_T]:
         self.request = None

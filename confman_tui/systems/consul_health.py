@@ -35,11 +35,11 @@ def failed_servers(autopilot_health: bytes) -> tuple[str, ...]:
 
 def _servers_in_status(body: bytes) -> MemberList:
     """Read the servers from ``/v1/agent/self``, named by address because it has no node names."""
-    servers = _SERVER.findall(json.loads(body)["Stats"]["raft"]["latest_configuration"])
+    servers = _RAFT_SERVER_PATTERN.findall(json.loads(body)["Stats"]["raft"]["latest_configuration"])
     return MemberList(tuple(Member(line(id_), line(at), line(at), vote == "Voter") for vote, id_, at in servers))
 
 
-_SERVER: Final = re.compile(r"Suffrage:(\w+) ID:(\S+) Address:([^\s}]+)")
+_RAFT_SERVER_PATTERN: Final = re.compile(r"Suffrage:(\w+) ID:(\S+) Address:([^\s}]+)")
 SIGNS: Final = Signs(
     # The catalog is filtered by a token's permissions, but never refused.
     serves=Sign(

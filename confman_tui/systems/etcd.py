@@ -56,7 +56,7 @@ _KEYS_ONLY_PAGE_SIZE: Final = 10_000
 _STATUS_DENIED: Final = "permission denied; it needs a --user, and in some etcd versions one with the root role"
 _SIZE_ADVICE: Final = "use smaller values, or raise etcd's --max-request-bytes"
 _RESPONSE_START: Final = b'{"header":{'
-_NULL: Final = "AA=="
+_ZERO_BYTE_BASE64: Final = "AA=="
 """The byte 0, which as a range's start and end selects all keys."""
 _KVS_START: Final = re.compile(rb'"kvs"\s*:\s*(?=\[)')
 _VALUE_FIELD: Final = b'"value":"'
@@ -292,7 +292,7 @@ def _versioned(range_response: Mapping[str, Any]) -> Versioned:
 
 def _prefix_range(beginning: str) -> dict[str, str]:
     if not beginning:
-        return {"key": _NULL, "range_end": _NULL}
+        return {"key": _ZERO_BYTE_BASE64, "range_end": _ZERO_BYTE_BASE64}
     return {"key": _base64(beginning), "range_end": _base64(beginning[:-1] + chr(ord(beginning[-1]) + 1))}
 
 
@@ -308,12 +308,12 @@ class _Writer:
         key = f"{namespace}/{beginning}".encode("utf-8", "surrogatepass")
         # Base64 turns three bytes into four characters, so that the first ones can be encoded once.
         whole = len(key) - len(key) % 3
-        self._start = b'{"key":"' + b64encode(key[:whole])
-        self._rest = key[whole:]
+        self._body_prefix = b'{"key":"' + b64encode(key[:whole])
+        self._unencoded_key_prefix = key[whole:]
 
     def __call__(self, rest: str, value: bytes) -> tuple[str, bytes, bytes]:
-        key = b2a_base64(self._rest + rest.encode(), newline=False)
-        return "/v3/kv/put", self._start + key + b'","value":"' + value + b'"}', _RESPONSE_START
+        key = b2a_base64(self._unencoded_key_prefix + rest.encode(), newline=False)
+        return "/v3/kv/put", self._body_prefix + key + b'","value":"' + value + b'"}', _RESPONSE_START
 
     def is_done(self, body: bytes | None, proof: bytes) -> bool:
         if body and body.startswith(proof) and body.endswith(b"}}"):
@@ -325,25 +325,31 @@ class _Writer:
 class _Read:
     """Reads one key. `is_in` checks that a response has the expected key and value, by a byte search before parsing."""
 
-    __slots__ = ("_encoded", "_head", "_key", "_known", "request")
+    __slots__ = ("_base64_matcher", "_expected_key_field", "_expected_value", "_key", "request")
 
     def __init__(self, namespace: str, key: str, known: KnownValue | None, compared: int, serializable: bool) -> None:
         self._key = _base64(f"{namespace}/{key}").encode()
         body = b'{"key":"' + self._key + (b'","serializable":true}' if serializable else b'"}')
         self.request = Request("POST", "/v3/kv/range", body, _JSON if serializable else _REQUIRE_LEADER_HEADERS)
-        self._known = known
-        self._head = b'"kvs":[{"key":"' + self._key + b'"'
-        self._encoded = None if known is None else EncodedValue(known, compared)
+        self._expected_value = known
+        self._expected_key_field = b'"kvs":[{"key":"' + self._key + b'"'
+        self._base64_matcher = None if known is None else EncodedValue(known, compared)
 
     def is_in(self, body: bytes | None) -> bool:
-        at = body.find(self._head) if body and body.endswith(b"}") else -1
-        if body and at >= 0 and (self._encoded is None or self._encoded.is_behind(body, _VALUE_FIELD, at)):
+        at = body.find(self._expected_key_field) if body and body.endswith(b"}") else -1
+        if (
+            body
+            and at >= 0
+            and (self._base64_matcher is None or self._base64_matcher.is_behind(body, _VALUE_FIELD, at))
+        ):
             return True
         try:
             value = self.value(body or b"")
         except ValueError:
             return False
-        return value is not None and (self._known is None or value == self._known.first(self._known.size))
+        return value is not None and (
+            self._expected_value is None or value == self._expected_value.first(self._expected_value.size)
+        )
 
     def value(self, body: bytes) -> str | None:
         response = _json_object_or_empty(body)
@@ -372,7 +378,7 @@ class _PagedEntries:
         self.request = _request("/v3/kv/range", self._query)
         self._bytes_before_list = b""
         self._parser: ListParser | None = None
-        self._found = 0
+        self._entries_in_page = 0
 
     def feed(self, data: bytes) -> Iterator[Entry]:
         if self._parser is None:
@@ -385,7 +391,7 @@ class _PagedEntries:
             self._parser = ListParser(part=True)
             data = self._bytes_before_list[begun.end() :]
         for item in self._parser.feed(data):
-            self._found += 1
+            self._entries_in_page += 1
             self._query["key"] = b64encode(b64decode(item["key"], validate=True) + b"\0").decode()
             yield Entry(self._namespace, self._strip_namespace(item["key"]), text_of(item.get("value", "")))
 
@@ -401,7 +407,7 @@ class _PagedEntries:
         elif not isinstance(_json_object_or_empty(self._bytes_before_list).get("header"), dict):
             raise ValueError("no list")
         self.request = None
-        if self._found == self._query["limit"]:
+        if self._entries_in_page == self._query["limit"]:
             self._start_page()
         return ()
 
@@ -410,8 +416,8 @@ class _PrefixCounts(Generic[_T]):
     """Counts the keys under several prefixes in one transaction, and passes the counts to ``make``."""
 
     def __init__(self, beginnings: Sequence[str], make: Callable[[Sequence[int]], Sequence[_T]]) -> None:
-        self._beginnings = len(beginnings)
-        self._make = make
+        self._prefix_count = len(beginnings)
+        self._convert_counts = make
         body = {"success": [{"request_range": {**_prefix_range(one), "count_only": True}} for one in beginnings]}
         self.request: Request | None = _request("/v3/kv/txn", body)
         self._body = b""
@@ -425,9 +431,9 @@ class _PrefixCounts(Generic[_T]):
     def end(self) -> Sequence[_T]:
         self.request = None
         responses = _json_object_or_empty(self._body).get("responses")
-        if not isinstance(responses, list) or len(responses) != self._beginnings:
+        if not isinstance(responses, list) or len(responses) != self._prefix_count:
             raise ValueError("no numbers")
-        return self._make([int(one["response_range"].get("count", 0)) for one in responses])
+        return self._convert_counts([int(one["response_range"].get("count", 0)) for one in responses])
 
 
 def _json_object_or_empty(body: bytes | None) -> dict[str, Any]:

@@ -13,14 +13,16 @@ from confman_tui.systems.vitals import Alarm, HealthLimits, HealthSeries, Limit,
 
 SERIES: Final = HealthSeries(quota="etcd_server_quota_backend_bytes", peers="etcd_network_active_peers")
 
-_FREE_SPACE: Final = "Run `etcdctl compact REVISION` and `etcdctl defrag --cluster`, or raise --quota-backend-bytes"
+_FREE_SPACE_ADVICE: Final = (
+    "Run `etcdctl compact REVISION` and `etcdctl defrag --cluster`, or raise --quota-backend-bytes"
+)
 LIMITS: Final = HealthLimits(
     fsync_p99_ms=Limit(10, 500, "Give etcd a faster or dedicated disk: slow fsyncs delay writes and cause elections."),
     # A member rejects proposals while it has more than 5,000 committed entries to apply.
     lag_entries=Limit(5000, 5000, "Check the member's disk, CPU and network."),
-    quota_share=Limit(0.8, 0.95, f"{_FREE_SPACE}. At the quota, etcd refuses all writes."),
+    quota_share=Limit(0.8, 0.95, f"{_FREE_SPACE_ADVICE}. At the quota, etcd refuses all writes."),
     alarm_advice={
-        "NOSPACE": f"{_FREE_SPACE}. Then run `etcdctl alarm disarm`.",
+        "NOSPACE": f"{_FREE_SPACE_ADVICE}. Then run `etcdctl alarm disarm`.",
         "CORRUPT": "Replace the corrupt member or restore a snapshot. Then run `etcdctl alarm disarm`.",
     },
 )

@@ -20,35 +20,35 @@ class ListParser:
 
     def __init__(self, *, part: bool = False) -> None:
         """Create a parser. With ``part``, the list is inside a larger document, and what follows it is ignored."""
-        self._part = part
+        self._is_embedded = part
         self._utf8_decoder = codecs.getincrementaldecoder("utf-8")()
         self._decode_item = json.JSONDecoder().raw_decode
-        self._text = ""
-        self._begun = False
-        self._ended = False
+        self._unparsed_text = ""
+        self._list_started = False
+        self._list_ended = False
         self._expects_item = True
         self._has_items = False
 
     def feed(self, data: bytes) -> Iterator[Any]:
         """Yield the items that these bytes complete. Raise ValueError if they are not a JSON list."""
-        self._text += self._utf8_decoder.decode(data)
+        self._unparsed_text += self._utf8_decoder.decode(data)
         place = 0
-        text = self._text
+        text = self._unparsed_text
         while True:
             while place < len(text) and text[place] in _WHITESPACE:
                 place += 1
             if place == len(text):
                 break
             letter = text[place]
-            if self._ended and self._part:
+            if self._list_ended and self._is_embedded:
                 place = len(text)
-            elif self._ended or (not self._begun and letter != "["):
+            elif self._list_ended or (not self._list_started and letter != "["):
                 raise ValueError("no list")
-            elif not self._begun:
-                self._begun = True
+            elif not self._list_started:
+                self._list_started = True
                 place += 1
             elif letter == "]" and not (self._expects_item and self._has_items):
-                self._ended = True
+                self._list_ended = True
                 place += 1
             elif not self._expects_item:
                 if letter != ",":
@@ -69,9 +69,9 @@ class ListParser:
                     break
                 place, self._expects_item, self._has_items = after, False, True
                 yield item
-        self._text = text[place:]
+        self._unparsed_text = text[place:]
 
     def close(self) -> None:
         self._utf8_decoder.decode(b"", final=True)
-        if not self._ended:
+        if not self._list_ended:
             raise ValueError("the list is cut short")

@@ -239,27 +239,27 @@ class _StatusReader:
         self._restart()
 
     def _restart(self) -> None:
-        self._steps, self._sent = self._system.plugin.status(), 0
-        self._send_next(next(self._steps))
+        self._status_generator, self._requests_sent = self._system.plugin.status(), 0
+        self._send_next(next(self._status_generator))
 
     def _send_next(self, request: public.Request) -> None:
-        self._sent += 1
-        if self._sent > _MAX_STATUS_REQUESTS:
+        self._requests_sent += 1
+        if self._requests_sent > _MAX_STATUS_REQUESTS:
             raise public.PluginError(f"the plug-in's status takes more than {_MAX_STATUS_REQUESTS} requests")
-        self.status_request, self._cached = request_of(request), request.cached
+        self.status_request, self._may_cache_response = request_of(request), request.cached
 
     def status(self, code: int, body: bytes) -> Status | None:
         outcome, response = self._system.outcome(code, body), public.Response(code, body)
         if outcome.meaning in UNKNOWN_CLIENT:
             self._restart()
             raise StatusError(f"refuses to tell its status: {self._system.facts.explain(outcome)}", foreign=False)
-        if self._cached and outcome.meaning is Meaning.DONE:
+        if self._may_cache_response and outcome.meaning is Meaning.DONE:
             self._cache[self.status_request[1:3]] = response
         try:
             try:
-                self._send_next(self._steps.send(response))
+                self._send_next(self._status_generator.send(response))
                 while (cached := self._cache.get(self.status_request[1:3])) is not None:
-                    self._send_next(self._steps.send(cached))
+                    self._send_next(self._status_generator.send(cached))
             except StopIteration as end:
                 self._restart()
                 return _convert_status(end.value)
@@ -336,15 +336,17 @@ class _Read:
         self.request = request_of(next(get(key)))
         self._get = get
         self._key = key
-        self._size = known and known.size
-        self._start = known.first(min(known.size, compared or known.size)) if known else ""
+        self._expected_size = known and known.size
+        self._expected_prefix = known.first(min(known.size, compared or known.size)) if known else ""
 
     def is_in(self, body: bytes | None) -> bool:
         try:
             value = self.value(body or b"")
         except ValueError:
             return False
-        return value is not None and self._size in (None, len(value)) and value.startswith(self._start)
+        return (
+            value is not None and self._expected_size in (None, len(value)) and value.startswith(self._expected_prefix)
+        )
 
     def value(self, body: bytes) -> str | None:
         value = _run_single_step(self._get(self._key), body)

@@ -48,7 +48,7 @@ from confman_tui.tui.actions.view import ViewActions
 from confman_tui.tui.base_app import GRAPH_WAIT_S, Panes
 from confman_tui.tui.keys.availability import why_unavailable
 from confman_tui.tui.keys.hints import CHOOSE_RUN
-from confman_tui.tui.keys.table import LIVE, RUN_PREFIX, Action, KeyTable, display
+from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_PREFIX, Action, KeyTable, display
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import EventsArrived, QuitRequested
 from confman_tui.tui.start_options import UiOptions
@@ -61,7 +61,7 @@ from confman_tui.tui.widgets.scenario_table import ScenarioTable
 
 TICK_S = 0.25
 """Minimum time between two redraws of gauges and counters."""
-STEADY_REDRAW_S = 1.2
+MAX_STEADY_REDRAW_GAP_S = 1.2
 """Longest time between redraws under steady load, when the TUI draws once per sample so as not to delay requests."""
 TIMELINE_TICKS, SECOND_TICKS, IDLE_TICKS = 2, 4, 8
 """Ticks between redraws: of the timeline while it changes, of everything else, and of charts while idle."""
@@ -88,8 +88,8 @@ class ConfmanApp(
     """The dashboard app for a session. `run` returns the exit code; ``crash`` holds an unexpected exception."""
 
     COMMANDS: ClassVar[set[type[Provider] | Callable[[], type[Provider]]]] = {ActionProvider}
-    BINDINGS: ClassVar[list[BindingType]] = bindings(LIVE)
-    ACTIONS_BY_COMMAND: ActionsByCommand = actions_by_command(LIVE)
+    BINDINGS: ClassVar[list[BindingType]] = bindings(DASHBOARD_KEYS)
+    ACTIONS_BY_COMMAND: ActionsByCommand = actions_by_command(DASHBOARD_KEYS)
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
         super().__init__(session, options, lag=lag)
@@ -97,7 +97,9 @@ class ConfmanApp(
         self._early_quit: QuitRequested | None = None
         self.ACTIONS_BY_COMMAND = actions_by_command(self.KEY_TABLE)
         for action in self.KEY_TABLE.actions:
-            if action.key and action.id.startswith(RUN_PREFIX) and action.id not in LIVE.by_id:  # a locustfile's
+            if (
+                action.key and action.id.startswith(RUN_PREFIX) and action.id not in DASHBOARD_KEYS.by_id
+            ):  # a locustfile's
                 self.bind(action.key, action.command, description=action.label, show=False)
         self._ticks = 0
         self.window_fitter = WindowFitter(self.window)
@@ -228,7 +230,7 @@ class ConfmanApp(
         )
         whole = self._ticks % SECOND_TICKS == 0
         # during a steady run, each new second is drawn when it comes
-        due = whole and not (steady and self.loop_time() - self._text_drawn_at < STEADY_REDRAW_S)
+        due = whole and not (steady and self.loop_time() - self._text_drawn_at < MAX_STEADY_REDRAW_GAP_S)
         if moving or due:
             self.on_events_arrived(EventsArrived(draw_gauges=True))
         self.watch_leaving()

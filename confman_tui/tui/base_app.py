@@ -21,9 +21,9 @@ from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.history.history import History
 from confman_tui.tui.keys.availability import KeyContext
-from confman_tui.tui.keys.hints import KeyHint, hints, start_keys
+from confman_tui.tui.keys.hints import KeyHint, hints, scenario_keys_text
 from confman_tui.tui.keys.keymap import check_keymap
-from confman_tui.tui.keys.table import LIVE, RUN_PREFIX, KeyTable, with_locustfiles
+from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_PREFIX, KeyTable, with_locustfiles
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import Mailbox
 from confman_tui.tui.screens.dashboard import Dashboard
@@ -57,7 +57,7 @@ class BaseApp(CrashKeepingApp):
     TITLE = "confman-tui"
     CSS_PATH: ClassVar[CSSPathType | None] = [STYLES / "dashboard.tcss", STYLES / "dialogs.tcss"]
     ALLOW_SELECT = False
-    KEY_TABLE: KeyTable = LIVE
+    KEY_TABLE: KeyTable = DASHBOARD_KEYS
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
         options = replace(options, keymap=check_keymap(options.keymap))
@@ -74,7 +74,7 @@ class BaseApp(CrashKeepingApp):
         self.renderer = ChartRenderer(
             on_notice=lambda text: self.mailbox.put(NoticeGiven(Level.INFO, text, options.clock()))
         )
-        self.dashboard = Dashboard(self.window, self.renderer, self.state, start_keys(options.keymap))
+        self.dashboard = Dashboard(self.window, self.renderer, self.state, scenario_keys_text(options.keymap))
         self.drill_plan = (options.drill_fault, options.drill_rounds)
         """The fault kind and number of rounds for the next election drill."""
         self.sweep_sizes = options.sweep_sizes

@@ -46,7 +46,7 @@ def awaited_step(election: Election) -> tuple[str, str]:
     return next(missing, STEPS[3][:2])
 
 
-def seconds_of(election: Election) -> float:
+def election_duration_s(election: Election) -> float:
     """Return the seconds from the election's start to its last known step, or until all nodes agreed on the leader."""
     last = max((step.after_s for step in observed_steps(election)), default=0.0)
     return max(last, election.agree_s or 0.0)
@@ -126,7 +126,7 @@ def _downtime_text(election: Election) -> str:
     return "no write downtime" if election.first_write_s is not None else ""
 
 
-def text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
+def election_summary_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
     steps = ", ".join(f"{step.word} {numbers.short_seconds(step.after_s)}" for step in observed_steps(election))
     head = ("" if election.stalled else "election after ") + cause(election, names)
     if election.cause is ElectionCause.SPURIOUS:
@@ -205,15 +205,15 @@ def one_line(
     return line.truncate(width) if line.cell_length > width else line
 
 
-def bars(elections: Sequence[tuple[str, Election]], width: int, look: ThemeStyles) -> list[Content]:
-    whole = max((seconds_of(election) for _, election in elections), default=0.0)
+def bars_on_common_scale(elections: Sequence[tuple[str, Election]], width: int, look: ThemeStyles) -> list[Content]:
+    whole = max((election_duration_s(election) for _, election in elections), default=0.0)
     if whole <= 0:
         return []
     left = min(max(len(name) for name, _ in elections), width // 3)
     lines = [Content.assemble(("Elections, on one time scale", f"bold {look.accent}"))]
     for name, election in elections:
         drawn = bar(election, max(width - left - 12, 10), look, full_bar_s=whole)
-        seconds = f" {numbers.short_seconds(seconds_of(election))}"
+        seconds = f" {numbers.short_seconds(election_duration_s(election))}"
         lines.append(Content.assemble((fit(clean(name), left).ljust(left + 2), look.text), drawn, seconds))
     keys = "  ".join(f"{glyph} {word}" for word, glyph, _ in STEPS)
     return [*lines, *(Content.assemble((part, look.dim)) for part in wrap(keys, width, 3))]

@@ -21,11 +21,11 @@ from confman_tui.settings.setting import WATCH
 if TYPE_CHECKING:
     from confman_tui.tui.app import ConfmanApp
 
-JOIN_S = 8.0
+SESSION_JOIN_TIMEOUT_S = 8.0
 """Longest wait for the session after the TUI has closed; its stop and cleanup have shorter limits."""
-SHORT_JOIN_S = 0.1
+SHORT_JOIN_TIMEOUT_S = 0.1
 """The wait for the session if the user quit immediately or has already waited long."""
-ABANDON_S = 0.6
+DEMO_SHUTDOWN_TIMEOUT_S = 0.6
 """Longest wait for the end of the demo cluster's processes when the session did not end."""
 STDIN, STDOUT = 0, 1
 _RESET_TERMINAL = b"\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1b[?1006l\x1b[?1015l\x1b[?2004l\x1b[?25h\x1b[?1049l\x1b[0m"
@@ -66,7 +66,7 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
     restore, tui_closed = _terminal_restorer(), False
 
     def in_haste() -> None:
-        session.abandon(ABANDON_S / 2)
+        session.abandon(DEMO_SHUTDOWN_TIMEOUT_S / 2)
         restore()
 
     def on_first(name: str) -> None:
@@ -83,9 +83,9 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
         finally:
             tui_closed = True
             session.quit()
-            ended = session.join(SHORT_JOIN_S if app.quit_without_waiting else JOIN_S)
+            ended = session.join(SHORT_JOIN_TIMEOUT_S if app.quit_without_waiting else SESSION_JOIN_TIMEOUT_S)
             if not ended:
-                session.abandon(ABANDON_S)
+                session.abandon(DEMO_SHUTDOWN_TIMEOUT_S)
     code = _final_exit_code(app, session, ended=ended)
     if not ended:
         # without waiting for its thread

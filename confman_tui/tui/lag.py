@@ -18,14 +18,14 @@ class LagMeter:
     def start(self) -> None:
         loop = asyncio.get_running_loop()
         due = loop.time() + self.INTERVAL_S
-        self._handle = loop.call_at(due, self._fire, due)
+        self._handle = loop.call_at(due, self._record_lag, due)
 
-    def _fire(self, due: float) -> None:
+    def _record_lag(self, due: float) -> None:
         loop = asyncio.get_running_loop()
         now = loop.time()
         self._lags_s.append(max(0.0, now - due))
         following = now + self.INTERVAL_S
-        self._handle = loop.call_at(following, self._fire, following)
+        self._handle = loop.call_at(following, self._record_lag, following)
 
     def stop(self) -> None:
         if self._handle is not None:

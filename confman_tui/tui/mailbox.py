@@ -54,7 +54,7 @@ class Mailbox:
         self._queue: deque[Event] = deque()
         self._cluster: ClusterChanged | None = None
         self._progress: ProgressMade | None = None
-        self._woken = False
+        self._wakeup_posted = False
 
     def put(self, event: Event) -> None:
         """Queue an event without blocking; safe on any thread."""
@@ -73,8 +73,8 @@ class Mailbox:
                 self._queue.append(event)
                 urgent = not isinstance(event, WritesAcknowledged | GeneratorWatched | ThresholdsChanged)
                 urgent = event.news if isinstance(event, HealthChanged) else urgent
-            wake = urgent and not self._woken
-            self._woken = self._woken or urgent
+            wake = urgent and not self._wakeup_posted
+            self._wakeup_posted = self._wakeup_posted or urgent
         if wake:
             with suppress(RuntimeError):
                 self._post(EventsArrived())
@@ -99,5 +99,5 @@ class Mailbox:
             if self._progress is not None:
                 events.append(self._progress)
                 self._progress = None
-            self._woken = False
+            self._wakeup_posted = False
         return events

@@ -16,7 +16,7 @@ MAX_CHARACTERS = 2_000
 
 ELLIPSIS = "…"
 
-_BETWEEN_WORDS = re.compile(r"(?<!\bterm) (?!(?:s|ms|%|KB|MB)\b)")
+_LINE_BREAK_POINT = re.compile(r"(?<!\bterm) (?!(?:s|ms|%|KB|MB)\b)")
 """Where a line may be broken: neither between ``term`` and its number nor between a number and its unit."""
 
 _SPACES = {"\n", "\r", "\t", "\v", "\f", "\u2028", "\u2029", "\u0085"}
@@ -60,7 +60,7 @@ def fit(text: str, width: int) -> str:
     if width <= 1:
         return ELLIPSIS[:width]
     shown = ""
-    for word in _BETWEEN_WORDS.split(text):
+    for word in _LINE_BREAK_POINT.split(text):
         candidate = f"{shown} {word}" if shown else word
         if cell_len(candidate) + 2 > width:
             break
@@ -76,7 +76,7 @@ def wrap(text: str, width: int, max_lines: int) -> list[str]:
         return []
     lines: list[str] = []
     line = ""
-    words = _BETWEEN_WORDS.split(text)
+    words = _LINE_BREAK_POINT.split(text)
     for index, word in enumerate(words):
         candidate = f"{line} {word}" if line else word
         if cell_len(candidate) <= width:

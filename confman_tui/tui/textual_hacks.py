@@ -267,13 +267,13 @@ class _HangupSafeFile(io.TextIOBase):
         self._on_hangup: Callable[[], None] | None = gone
 
     def write(self, text: str) -> int:
-        self._try(lambda: self._file.write(text))
+        self._run_unless_hung_up(lambda: self._file.write(text))
         return len(text)
 
     def flush(self) -> None:
-        self._try(self._file.flush)
+        self._run_unless_hung_up(self._file.flush)
 
-    def _try(self, work: Callable[[], object]) -> None:
+    def _run_unless_hung_up(self, work: Callable[[], object]) -> None:
         if self._on_hangup is None:
             return
         try:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.results.headline import TONES, headline, headline_metrics, verdict_prefix
+from confman_tui.results.headline import TONE_BY_STATE, headline, headline_metrics, verdict_prefix
 from confman_tui.results.headline_metric import HeadlineTopic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.tables.model import Tone
@@ -10,13 +10,13 @@ from confman_tui.results.verdict import STOPPED_EARLY, STOPPED_IN_WARMUP, State,
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import Part, clean
 
-STOPPED = "■"
+STOPPED_GLYPH = "■"
 _MARKS = {State.PASSED: "✓", State.FAILED: "✗", State.MARKED: "▲", State.NOT_JUDGED: "▲", State.OVER_LIMIT: "↑"}
 
 
 def mark(verdict: Verdict) -> str:
     """Return ``✓`` passed, ``✗`` failed, ``▲`` warnings or inconclusive, ``■`` stopped or ``↑`` over limit."""
-    return STOPPED if verdict.why in (STOPPED_EARLY, STOPPED_IN_WARMUP) else _MARKS[verdict.state]
+    return STOPPED_GLYPH if verdict.why in (STOPPED_EARLY, STOPPED_IN_WARMUP) else _MARKS[verdict.state]
 
 
 def style(verdict: Verdict, look: ThemeStyles) -> str:
@@ -49,4 +49,4 @@ def parts(ended: ScenarioResult | DrillEnded | RunSeries, name: str, look: Theme
 def sentence(ended: ScenarioResult | DrillEnded | RunSeries) -> tuple[str, Tone]:
     """Return the verdict and headline metrics as one sentence with its tone, for the top of a dialog."""
     verdict = verdict_of(ended)
-    return f"{mark(verdict)} {headline(ended)}", TONES[verdict.state]
+    return f"{mark(verdict)} {headline(ended)}", TONE_BY_STATE[verdict.state]

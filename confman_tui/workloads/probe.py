@@ -76,7 +76,7 @@ class WriteProbe:
         self.skipped = 0
         """Writes skipped because too many were in flight."""
         self._client = client
-        self._observer = observer
+        self._operation_sink = observer
         self._last_started = last_started
         self._live_nodes = live_nodes
         self._timeout_s = timeout_s
@@ -88,7 +88,7 @@ class WriteProbe:
         self._hanging_gap_s = hanging_gap_s
         self._last_write_by_node: dict[str, tuple[asyncio.Task[None], float]] = {}
         """By node: the last write, and when it was sent."""
-        self._turn = -1
+        self._rotation_index = -1
         self._task: asyncio.Task[None] | None = None
 
     @property
@@ -172,7 +172,7 @@ class WriteProbe:
 
     def _send(self, node: str, at: float) -> None:
         # Counted here, because the loop would otherwise be due again before the task's first step.
-        self._observer.started(at)
+        self._operation_sink.started(at)
         task = asyncio.get_running_loop().create_task(self._attempt(node, self._sent, at))
         self._sent += 1
         self._in_flight[task] = node
@@ -184,12 +184,12 @@ class WriteProbe:
         node again would double the time until a new leader is noticed."""
         waiting = set(self._in_flight.values())
         for _ in nodes:
-            self._turn += 1
-            node = nodes[self._turn % len(nodes)]
+            self._rotation_index += 1
+            node = nodes[self._rotation_index % len(nodes)]
             if node not in waiting:
                 return node
-        self._turn += 1
-        return nodes[self._turn % len(nodes)]
+        self._rotation_index += 1
+        return nodes[self._rotation_index % len(nodes)]
 
     async def _attempt(self, node: str, number: int, started: float) -> None:
         # Decided when the write is sent: one in flight when a run begins must not be recorded there, because its key is
@@ -204,7 +204,9 @@ class WriteProbe:
         finally:
             # Even if it is cancelled at the end of the program it is recorded, because it may have happened.
             kind, digest = Kind.PUT if recording else Kind.PROBE, value_digest(value)
-            self._observer.ended(Operation(kind, PROBE_NAMESPACE, key, digest, started, self._clock(), node, outcome))
+            self._operation_sink.ended(
+                Operation(kind, PROBE_NAMESPACE, key, digest, started, self._clock(), node, outcome)
+            )
 
     def _on_task_done(self, task: asyncio.Task[None]) -> None:
         self._in_flight.pop(task, None)

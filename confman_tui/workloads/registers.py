@@ -58,7 +58,7 @@ class RegisterWorkload:
         operation."""
         self._client = client
         self._nodes = tuple(nodes)
-        self._writers_nodes = writers_nodes
+        self._write_targets = writers_nodes
         self._report = report
         self._run_id = run_id
         self._pace = pace
@@ -111,7 +111,7 @@ class RegisterWorkload:
                 await self._read(key, WRITER, next(turn))
 
     async def _write(self, key: str, value: int) -> WriteOutcome:
-        node, outcome = self._writers_nodes()[0], WriteOutcome.UNKNOWN
+        node, outcome = self._write_targets()[0], WriteOutcome.UNKNOWN
         start = self._clock()
         try:
             text = register_value(self._run_id, value)

@@ -9,7 +9,7 @@ import pytest
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import UnreachableError
-from confman_tui.clients.tls import MACHINE_CAS, TlsOptions, context_for, make_context, needs_tls
+from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions, context_for, make_context, needs_tls
 from confman_tui.cluster.states import PollKind
 from confman_tui.core.errors import UsageError
 from confman_tui.history.write_outcome import WriteOutcome
@@ -95,7 +95,7 @@ async def test_a_good_certificate_is_taken(authority):
     ],
 )
 async def test_a_certificate_that_does_not_fit_gets_no_key(authority, host, expired, known, words):
-    tls = authority.trusting if known else make_context(MACHINE_CAS)
+    tls = authority.trusting if known else make_context(DEFAULT_TLS_OPTIONS)
     async with TlsServer(authority.server_context(host, expired=expired)) as node:
         poll = await polled(node.url, tls)
         assert (poll.kind, poll.detail) == (PollKind.UNTRUSTED, words)
@@ -117,7 +117,7 @@ async def test_a_server_without_tls_is_reported():
         await writer.drain()
 
     async with serving(plain) as node:
-        poll = await polled(node.url.replace("http:", "https:"), make_context(MACHINE_CAS))
+        poll = await polled(node.url.replace("http:", "https:"), make_context(DEFAULT_TLS_OPTIONS))
         assert poll.kind is PollKind.NOT_CONFMAN
         assert poll.detail.startswith("does not speak TLS")
 
@@ -125,18 +125,18 @@ async def test_a_server_without_tls_is_reported():
 def test_only_https_nodes_make_the_program_read_certificates():
     assert not needs_tls(("http://a:1",))
     assert needs_tls(("http://a:1", "https://a:2"))
-    assert context_for(("http://a:1",), MACHINE_CAS).cert_store_stats()["x509"] == 0
-    assert context_for(("https://a:1",), MACHINE_CAS).cert_store_stats()["x509"] > 50
+    assert context_for(("http://a:1",), DEFAULT_TLS_OPTIONS).cert_store_stats()["x509"] == 0
+    assert context_for(("https://a:1",), DEFAULT_TLS_OPTIONS).cert_store_stats()["x509"] > 50
 
 
 def test_a_ca_file_replaces_all_other_cas(authority, monkeypatch):
     assert make_context(TlsOptions(str(authority.file))).cert_store_stats()["x509"] == 1
     monkeypatch.setenv("SSL_CERT_FILE", str(authority.file))
-    assert make_context(MACHINE_CAS).cert_store_stats()["x509"] == 1
+    assert make_context(DEFAULT_TLS_OPTIONS).cert_store_stats()["x509"] == 1
     monkeypatch.setenv("SSL_CERT_FILE", "/nowhere")
     assert make_context(TlsOptions(str(authority.file))).cert_store_stats()["x509"] == 1
     with pytest.raises(UsageError, match=r"^SSL_CERT_FILE: '/nowhere' is not there"):
-        make_context(MACHINE_CAS)
+        make_context(DEFAULT_TLS_OPTIONS)
 
 
 def test_a_file_of_cas_as_people_save_it(authority, tmp_path):

@@ -217,7 +217,7 @@ async def test_writes_meanwhile_are_not_in_the_snapshot(tmp_path):
 
 
 async def test_a_snapshot_travels_in_parts_and_a_lost_part_spoils_it(tmp_path, monkeypatch):
-    monkeypatch.setattr("confman_tui.demo.storage.snapshot.PART_BYTES", 1000)
+    monkeypatch.setattr("confman_tui.demo.storage.snapshot.TRANSFER_CHUNK_BYTES", 1000)
     sender = Snapshots(filled(100), tmp_path / "s")
     assert sender.getTransmissionData("node") is None, "there is none yet"
     sender.serialize((None, Y, X, None), 1)

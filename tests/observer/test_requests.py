@@ -45,18 +45,18 @@ class Watched:
         async with asyncio.timeout(DEADLINE_S):
             while True:
                 await self.until(lambda: bool(self.modes) and self.observer.polling_fast == alert)
-                await self._polled(2)  # what was on its way when it began
+                await self._polls_by_node(2)  # what was on its way when it began
                 modes = len(self.modes)
                 polled, begun = [len(node.polls) for node in self.cluster.nodes], time.monotonic()
-                await self._polled(polls)
+                await self._polls_by_node(polls)
                 ended = time.monotonic()
                 times = [node.polls[first:][:polls] for node, first in zip(self.cluster.nodes, polled, strict=True)]
                 writes = [at for node in self.cluster.nodes for at in node.writes if begun <= at <= ended]
-                await self._polled(1)  # a change of mode is reported before it has effects
+                await self._polls_by_node(1)  # a change of mode is reported before it has effects
                 if len(self.modes) == modes:
                     return times, sorted(writes)
 
-    async def _polled(self, more):
+    async def _polls_by_node(self, more):
         counts = [len(node.polls) + more for node in self.cluster.nodes]
         await self.until(
             lambda: all(len(node.polls) >= count for node, count in zip(self.cluster.nodes, counts, strict=True))

@@ -119,4 +119,4 @@ def test_infinite_and_undefined_values_are_not_written():
 @settings(deadline=None)
 @given(st.text())
 def test_wrapped_lines_fit(text):
-    assert all(len(line) <= 100 for line in formatting.wrapped(text).splitlines())
+    assert all(len(line) <= 100 for line in formatting.wrap_for_terminal(text).splitlines())

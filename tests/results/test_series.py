@@ -16,7 +16,7 @@ from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from confman_tui.results.results_only import results_only
 from confman_tui.results.statistics.series_shape import knee_of, slope_of
 from confman_tui.results.tables.series_table import (
-    noise_lines,
+    insignificant_change_lines,
     series_metric_texts,
     series_table,
     step_value_text,
@@ -130,7 +130,7 @@ def test_repeated_steps_show_which_changes_are_noise():
         for users, rates in {1: [100, 102, 98], 2: [199, 203, 198], 4: [202, 198, 200]}.items()
     )
     series = RunSeries(SeriesKind.USERS, ("read-10u",), "small", 5.0, (1, 2, 4), points)
-    (line,) = noise_lines(series)
+    (line,) = insignificant_change_lines(series)
     assert line.startswith("read-10u, 2 users to 4 users: req/s +0.0 %, within the noise (± ")
     assert "± 95 %" in series_table(series)
     assert series_metric_texts(series)[0].startswith("knee at 2 users: 199.0 req/s")

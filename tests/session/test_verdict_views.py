@@ -13,7 +13,7 @@ from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.headline import headline
 from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdResult, ThresholdState, Unit
-from confman_tui.results.store.manifest_fields import manifest_fields_of, outcome_fields
+from confman_tui.results.store.manifest_fields import manifest_fields_of, verdict_fields_of_result
 from confman_tui.session.events import ScenarioEnded
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.saving.run_recorder import INTERRUPTED
@@ -67,7 +67,7 @@ def test_a_drill_says_it_too(tmp_path):
     )
     run = kept(tmp_path, 0, GOOD, kind="drill", scenario="drill", of_scenario="drill", **manifest_fields_of(GOOD))
     save_drill(ended, run.path, "small", result_samples.CLUSTER)
-    run.update(figures=type(run.manifest.figures)(**outcome_fields(ended)))
+    run.update(figures=type(run.manifest.figures)(**verdict_fields_of_result(ended)))
     assert said_by_all(tmp_path) == ("failed: write downtime over the limit", EXIT_UNAVAILABLE)
 
 

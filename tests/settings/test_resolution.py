@@ -478,14 +478,14 @@ def test_unknown_actions_in_the_keys_table(tmp_path):
 
 def test_the_theme_chosen_last_is_kept_and_yields_to_the_file(tmp_path):
     kept = tmp_path / "state" / "theme"
-    assert themes.chosen_last(kept) is None
+    assert themes.last_chosen_theme(kept) is None
     themes.remember("nord", kept)
-    assert themes.chosen_last(kept) == "nord"
+    assert themes.last_chosen_theme(kept) == "nord"
     assert resolve("bench", {}, {}, None, "nord").settings.theme == "nord"
     file = _file(tmp_path, 'theme = "dracula"')
     assert resolve("bench", {}, {}, file, "nord").settings.theme == "dracula"
     kept.write_text("[red]no theme", encoding="utf-8")
-    assert themes.chosen_last(kept) is None
+    assert themes.last_chosen_theme(kept) is None
     themes.remember("nord", tmp_path / "config.toml" / "theme")
 
 

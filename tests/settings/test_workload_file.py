@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from confman_tui.core.errors import UsageError
 from confman_tui.results.thresholds.selection import check
 from confman_tui.settings import resolve
-from confman_tui.settings.workload_file import FIELDS, load_workload, parse_workload
+from confman_tui.settings.workload_file import PARSER_BY_FIELD, load_workload, parse_workload
 from tests.support.workloads import SAMPLE
 
 GETS = "\n[operations]\nget = 1"
@@ -26,7 +26,7 @@ def test_the_sample_of_the_manual():
     )
     page = (Path(__file__).parents[2] / "confman_tui/docs/workloads.md").read_text(encoding="utf-8")
     assert SAMPLE.read_text() in page
-    assert all(f"| `{field}` |" in page for field in FIELDS.keys() - {"operations"})
+    assert all(f"| `{field}` |" in page for field in PARSER_BY_FIELD.keys() - {"operations"})
 
 
 def test_a_file_as_windows_saves_it(tmp_path):
@@ -82,7 +82,7 @@ SCALARS = (
 VALUES = SCALARS | st.lists(SCALARS, max_size=3) | st.dictionaries(st.sampled_from(["put", "1KB", ""]), SCALARS)
 
 
-@given(st.sampled_from(list(FIELDS)), VALUES)
+@given(st.sampled_from(list(PARSER_BY_FIELD)), VALUES)
 def test_any_value_is_accepted_or_refused(field, value):
     with suppress(ValueError):
         workload = parse_workload({"operations": {"get": 1}, field: value}, "w").workload

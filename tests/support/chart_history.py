@@ -89,7 +89,7 @@ class Feed:
                 return
             self._now = at
             if self._steps and self._steps[0].at == at:
-                yield from self._step(self._steps.pop(0))
+                yield from self._trial_step(self._steps.pop(0))
             elif at == self._next_poll:
                 self._next_poll = round(self._next_poll + self._poll, 6)
                 yield events.ClusterChanged(self._view(), 0.0005, news=False)
@@ -138,7 +138,7 @@ class Feed:
             _Step(at + 8.0, tuple(back), NODES[new], term),
         ]
 
-    def _step(self, step: _Step) -> Iterator[events.Event]:
+    def _trial_step(self, step: _Step) -> Iterator[events.Event]:
         if step.fault is not None:
             yield events.FaultCaused(step.fault)
             return

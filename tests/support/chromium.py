@@ -74,11 +74,11 @@ class Chromium:
         if session is not None:
             message["sessionId"] = session or self.session
         os.write(self._write, json.dumps(message).encode() + b"\0")
-        answer = self._until(lambda one: one.get("id") == self._number)
+        answer = self._ends_at(lambda one: one.get("id") == self._number)
         assert "error" not in answer, answer
         return answer["result"]
 
-    def _until(self, wanted: Callable[[dict[str, Any]], bool]) -> dict[str, Any]:
+    def _ends_at(self, wanted: Callable[[dict[str, Any]], bool]) -> dict[str, Any]:
         deadline = time.monotonic() + _WITHIN_S
         while True:
             *whole, self._rest = self._rest.split(b"\0")
@@ -97,7 +97,7 @@ class Chromium:
     def open(self, path: Path) -> None:
         """Load a file and wait until it is there."""
         self.call("Page.navigate", {"url": path.as_uri()})
-        self._until(lambda one: one.get("method") == "Page.loadEventFired")
+        self._ends_at(lambda one: one.get("method") == "Page.loadEventFired")
 
     def evaluate(self, expression: str, session: str = "") -> Any:
         """The value of an expression in the page, or of its promise."""

@@ -112,7 +112,7 @@ class SimulatedHost:
 
     async def sleep(self, seconds: float) -> None:
         for _ in range(max(1, round(seconds / STEP))):
-            self._step()
+            self._trial_step()
 
     async def start_fast_polling(self, reason: str) -> None:
         """Polls have one interval here."""
@@ -182,7 +182,7 @@ class SimulatedHost:
         self.leader = next(node for node in NODES if node not in self.down)
         self.term += 1
 
-    def _step(self) -> None:
+    def _trial_step(self) -> None:
         self.clock += STEP
         self.steps += 1
         for at, act in [entry for entry in self.due if entry[0] <= self.clock]:

@@ -73,7 +73,7 @@ def test_an_election_without_an_injected_fault_shows_its_cause():
     lines = [line.plain.strip() for line in election_card.card(spurious, NAMES, 60, LOOK)]
     assert lines[0] == "spurious, :6100 → :6200, term 7 · 1.62 s write downtime"
     assert " ".join(lines[-2:]) == why
-    words = election_card.text(spurious, NAMES)
+    words = election_card.election_summary_text(spurious, NAMES)
     assert words.startswith("spurious election, :6100 → :6200, term 7: 1.62 s write downtime,")
     assert words.endswith(f"; {why}")
     gone = replace(spurious, cause=ElectionCause.NODE_GONE)
@@ -83,7 +83,9 @@ def test_an_election_without_an_injected_fault_shows_its_cause():
 def test_a_leader_that_was_lost_for_a_while_and_leads_on_is_no_election():
     stall = replace(measured(), fault=None, new_leader=NODES[0], term_after=6)
     assert election_card.card(stall, NAMES, 60, LOOK)[0].plain.startswith(":6100 lost → still leader, term 6 · 1.62 s")
-    assert election_card.text(stall, NAMES).startswith(":6100 lost → still leader, term 6: 1.62 s write downtime")
+    assert election_card.election_summary_text(stall, NAMES).startswith(
+        ":6100 lost → still leader, term 6: 1.62 s write downtime"
+    )
 
 
 def test_no_line_of_a_card_is_wider_than_its_place():

@@ -7,7 +7,7 @@ import pytest
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.results.tables.health_tables import seen_findings_table
+from confman_tui.results.tables.health_tables import findings_history_table
 from confman_tui.session.events import Event, FactObserved
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems.etcd_health import LIMITS
@@ -96,7 +96,7 @@ def test_a_slow_disk_is_not_called_cleared_when_its_member_goes_down(members, cl
         monitor.tracker.take_scrape(NodeScrape(URLS[2], at, health=HealthMetrics(fsync_ms, 50, fsync_ms, 2**31)))
         record.add(monitor.refresh(view_of(view, at)))
         apply(state, events[-1], at)
-    assert seen_findings_table(record).rows[0][3] == ("cleared" if cleared else "not seen to clear")
+    assert findings_history_table(record).rows[0][3] == ("cleared" if cleared else "not seen to clear")
     assert "WAL fsync p99 is 40.0 ms" in state.log.lines[0].text
     assert any(line.text.startswith("Cleared") for line in state.log.lines) == cleared
 

@@ -39,7 +39,7 @@ class RefusedWrites:
         self._log = OperationLog()
         self._known_phantoms: set[str] = set()
         """The phantoms that were already reported, as ``namespace/key``."""
-        self._payload_bytes = self._entries = 1
+        self._payload_bytes = self._max_cluster_keys = 1
         self.unread = 0
         """The number of writes that have not been read again yet."""
         self.last_ended = 0.0
@@ -58,7 +58,7 @@ class RefusedWrites:
         """
         self._known_phantoms |= set(phantoms)
         self._payload_bytes = max(self._payload_bytes, payload_bytes)
-        self._entries = max(self._entries, entries_before + log.count())
+        self._max_cluster_keys = max(self._max_cluster_keys, entries_before + log.count())
         for namespace in log.namespaces:
             async for write in cooperatively(log.writes(namespace, WriteOutcome.REFUSED, WriteOutcome.NOT_SENT)):
                 if write.kind is Kind.DELETE:  # it has no value that could appear
@@ -79,7 +79,7 @@ class RefusedWrites:
         """Read all refused writes again from the responding ``nodes``, and fill in ``reading`` as results arrive."""
         reading.total = self._log.count()
         reader = NodeReader(client, nodes, self._payload_bytes, stop)
-        others = self._entries // max(1, len(self._log.namespaces))
+        others = self._max_cluster_keys // max(1, len(self._log.namespaces))
         for namespace in self._log.namespaces:
             async with aclosing(slices_of(self._log, namespace, None, others)) as works:
                 async for work in works:

@@ -25,7 +25,7 @@ MAX_LISTING_BYTES = 256_000_000
 """Larger namespaces are read key by key, because a node builds a listing in memory."""
 BLOB_BYTES = 65536
 """Confman stores values of this size as blobs, which are never read in bulk."""
-LISTED_PER_READ = 20
+LISTED_ENTRIES_PER_READ = 20
 """Reading one key costs the cluster about as much as listing this many entries."""
 KEYS_PER_PROGRESS_REPORT = 50
 RETRY_DELAYS_S = (0.25, 0.5, 1.0)
@@ -76,7 +76,7 @@ class NodeReader:
         bulk = entries * self._payload <= MAX_LISTING_BYTES and self._payload < BLOB_BYTES
         bulk = bulk and not getattr(self._client, "key_by_key", False)
         try:
-            if bulk and len(keys) * LISTED_PER_READ >= entries:
+            if bulk and len(keys) * LISTED_ENTRIES_PER_READ >= entries:
                 absent = await self._with_retries(node, lambda: self._read_listing(work, node, keys, seen))
                 seen.update(dict.fromkeys(absent, NO_VALUE))
                 return

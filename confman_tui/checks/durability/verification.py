@@ -125,7 +125,7 @@ class _ReadBack:
         self.counts = VerificationCounts((*reader.nodes, *(one.node for one in without)))
         self.total = 0
         self._reader = reader
-        self._without = without
+        self._skipped_nodes = without
         self._catch_up_status = catch_up_status
         self._reread_s = reread_s
         self._wait_s = wait_s
@@ -136,7 +136,7 @@ class _ReadBack:
         """For each mismatched key, the nodes on which it was wrong at first."""
         self._lagging: dict[str, str] = {}
         """The nodes that lacked writes while they lagged, with the reason for the lag."""
-        self._reported = 0
+        self._reported_progress = 0
         reader.on_found = lambda found: self._report_progress(self._keys_read + found)
 
     @property
@@ -236,8 +236,8 @@ class _ReadBack:
 
     def _report_progress(self, done: int) -> None:
         """Report progress that never decreases, although a key read from one node may still wait for the others."""
-        self._reported = max(self._reported, min(done, self.total))
-        self._progress(self._reported, self.total)
+        self._reported_progress = max(self._reported_progress, min(done, self.total))
+        self._progress(self._reported_progress, self.total)
 
     # -- results
 
@@ -246,7 +246,7 @@ class _ReadBack:
         """The nodes that don't count: left out, not caught up, or unreadable."""
         given_up = self._reader.unreadable.items()
         return (
-            *self._without,
+            *self._skipped_nodes,
             *(UnreadNode(node, why) for node, why in self._lagging.items() if node not in self._reader.unreadable),
             *(UnreadNode(node, f"could not be read: {why}") for node, why in given_up),
         )
@@ -255,13 +255,13 @@ class _ReadBack:
         counts, nodes = self.counts, len(self.counts.configured)
         read = nodes - len(self.excluded_nodes) if counts.checked else 0
         found = Verification(
-            seconds=seconds, without=self.excluded_nodes, unread=self._unread, nodes_read=read, nodes=nodes
+            seconds=seconds, without=self.excluded_nodes, unread=self._unread_count, nodes_read=read, nodes=nodes
         )
         found = counts.apply_to(found, outcomes)
         return replace(found, note="; ".join(self._notes(found)))
 
     @property
-    def _unread(self) -> int:
+    def _unread_count(self) -> int:
         return max(0, self.total - self.counts.checked) if self._reader.aborted else 0
 
     def _notes(self, found: Verification) -> list[str]:
@@ -269,7 +269,7 @@ class _ReadBack:
         names = short_names(self.counts.configured)
         if not found.acknowledged:
             notes.append("nothing to check: no write was acknowledged")
-        if reader.nodes and self._unread:
+        if reader.nodes and self._unread_count:
             notes.append(f"stopped after {found.checked:,} of {self.total:,} writes")
         left_out = [f"{names[one.node]} ({one.why})" for one in found.without if one.node not in reader.unreadable]
         if left_out:

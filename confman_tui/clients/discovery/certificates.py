@@ -19,8 +19,8 @@ from confman_tui.core.errors import UsageError
 
 CLIENT_CERTIFICATE = "the client certificate"
 _TIMEOUT_S = 2.0
-_PEM = re.compile(rb"-BEGIN CERTIFICATE-+([^-]+)")
-_VALIDITY = re.compile(rb"(?s)\x30.(?:\x17\x0d|\x18\x0f)\d+Z(?:\x17\x0d(\d{12})|\x18\x0f(\d{14}))Z")
+_PEM_CERTIFICATE_PATTERN = re.compile(rb"-BEGIN CERTIFICATE-+([^-]+)")
+_DER_VALIDITY_PATTERN = re.compile(rb"(?s)\x30.(?:\x17\x0d|\x18\x0f)\d+Z(?:\x17\x0d(\d{12})|\x18\x0f(\d{14}))Z")
 """notBefore and notAfter in DER (RFC 5280, 4.1). The ``ssl`` module decodes only verified certificates."""
 
 
@@ -42,7 +42,9 @@ async def read_expiries(nodes: Sequence[str], options: TlsOptions) -> list[Expir
     with suppress(OSError, ValueError, UsageError):  # the files may be replaced at this moment
         if not nodes:
             return []
-        if options.cert_file and (own := _PEM.search(await asyncio.to_thread(Path(options.cert_file).read_bytes))):
+        if options.cert_file and (
+            own := _PEM_CERTIFICATE_PATTERN.search(await asyncio.to_thread(Path(options.cert_file).read_bytes))
+        ):
             found[CLIENT_CERTIFICATE] = [b64decode(own[1])]
         unverified = make_context(replace(options, insecure=True))
         served = await asyncio.gather(*(_server_certificate(node, unverified) for node in nodes))
@@ -52,7 +54,7 @@ async def read_expiries(nodes: Sequence[str], options: TlsOptions) -> list[Expir
         found["the CA certificate"] = [
             ca for ca in cas if len(cas) == 1 or any(_is_issuer_of(ca, der) for der in served)
         ]
-    ends = {name: max(map(_not_after, ders), default=0.0) for name, ders in found.items()}
+    ends = {name: max(map(_expiry_timestamp, ders), default=0.0) for name, ders in found.items()}
     return [Expiry(name, at) for name, at in ends.items() if at]
 
 
@@ -66,10 +68,10 @@ async def _server_certificate(node: str, context: ssl.SSLContext) -> bytes:
     return b""
 
 
-def _not_after(der: bytes) -> float:
+def _expiry_timestamp(der: bytes) -> float:
     """Return a DER certificate's expiry in seconds since the epoch, or 0 if it can't be read."""
     with suppress(ValueError):
-        if found := _VALIDITY.search(der):
+        if found := _DER_VALIDITY_PATTERN.search(der):
             digits = found[2] or (b"20" if found[1] < b"50" else b"19") + found[1]
             return datetime.strptime(f"{digits.decode()}Z", "%Y%m%d%H%M%S%z").timestamp()
     return 0.0
@@ -77,7 +79,7 @@ def _not_after(der: bytes) -> float:
 
 def _is_issuer_of(ca: bytes, der: bytes) -> bool:
     """Compare the CA's subject with the certificate's issuer, which ends where the validity field begins."""
-    of_ca, of_der = _VALIDITY.search(ca), _VALIDITY.search(der)
+    of_ca, of_der = _DER_VALIDITY_PATTERN.search(ca), _DER_VALIDITY_PATTERN.search(der)
     if of_ca is None or of_der is None:
         return False
     subject = ca[of_ca.end() :]

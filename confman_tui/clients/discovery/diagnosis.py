@@ -22,7 +22,7 @@ from confman_tui.systems.interface import Request, StatusError, System
 TIMEOUT_S = 1.0
 _HTTP2_SETTINGS = re.compile(rb"\x00\x00.\x04\x00{5}", re.DOTALL)
 _CONSUL_PORTS = {8300: "server RPC", 8301: "LAN gossip", 8302: "WAN gossip", 8600: "DNS"}
-_CONNECTION_LIMIT = "this address has used up Consul's limit of connections (http_max_conns_per_client)"
+_CONNECTION_LIMIT_MESSAGE = "this address has used up Consul's limit of connections (http_max_conns_per_client)"
 
 
 class Diagnosis(NamedTuple):
@@ -64,7 +64,7 @@ async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = Non
     except OSError:
         return None
     return _diagnose_consul_port(node) or Diagnosis(
-        f"{node} closes connections without a response: it is not a client port, or {_CONNECTION_LIMIT}", False
+        f"{node} closes connections without a response: it is not a client port, or {_CONNECTION_LIMIT_MESSAGE}", False
     )
 
 
@@ -99,11 +99,11 @@ async def _diagnose_http(
     node: str, context: ssl.SSLContext | None, version: _Response, expected: System | None
 ) -> Diagnosis | None:
     if version.status == 429 and b"concurrent connections" in version.body:
-        return Diagnosis(f"{node} responds with 429: {_CONNECTION_LIMIT}")
+        return Diagnosis(f"{node} responds with 429: {_CONNECTION_LIMIT_MESSAGE}")
     responses = {}
     for system in SYSTEMS.values():
         response = responses[system] = await _send(node, context, system.status_request)
-        if _is_status(system, response):
+        if _is_status_response_of(system, response):
             if expected in (None, system):
                 return None
             assert expected is not None
@@ -139,7 +139,7 @@ def _format_response(response: _Response) -> str:
     return f"{response.status} {printable_line(response.body.decode('utf-8', 'replace'), 160)}".strip()
 
 
-def _is_status(system: System, response: _Response) -> bool:
+def _is_status_response_of(system: System, response: _Response) -> bool:
     try:
         system.status(*response)
     except StatusError as error:

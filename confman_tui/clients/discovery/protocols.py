@@ -17,8 +17,8 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.systems import ETCD
 from confman_tui.systems.interface import GRPC, HTTP, Access, Request, StatusError
 
-_STRAGGLERS_S = 0.3
-_TOO_OLD = re.compile(r"3\.[0-3]\.")
+_WAIT_FOR_SLOW_ENDPOINTS_S = 0.3
+_UNSUPPORTED_ETCD_VERSION = re.compile(r"3\.[0-3]\.")
 
 
 @dataclass(slots=True)
@@ -35,12 +35,12 @@ class _NotServedError(Exception):
 
 async def etcd_protocols(nodes: Sequence[str], tls: ssl.SSLContext | None) -> EtcdProtocolSupport:
     served = EtcdProtocolSupport()
-    pending = {asyncio.create_task(_examine(node, tls, served)) for node in nodes}
+    pending = {asyncio.create_task(_record_endpoint_protocols(node, tls, served)) for node in nodes}
     try:
         while pending and served.version is None:
             _, pending = await asyncio.wait(pending, return_when=asyncio.FIRST_COMPLETED)
         if pending:
-            await asyncio.wait(pending, timeout=_STRAGGLERS_S)
+            await asyncio.wait(pending, timeout=_WAIT_FOR_SLOW_ENDPOINTS_S)
     finally:
         for task in pending:
             task.cancel()
@@ -48,18 +48,18 @@ async def etcd_protocols(nodes: Sequence[str], tls: ssl.SSLContext | None) -> Et
     return served
 
 
-async def _examine(node: str, tls: ssl.SSLContext | None, served: EtcdProtocolSupport) -> None:
+async def _record_endpoint_protocols(node: str, tls: ssl.SSLContext | None, served: EtcdProtocolSupport) -> None:
     async with _client(HTTP, tls) as http, _client(GRPC, tls) as grpc:
         version, lacking = None, {}
         for protocol, client in ((HTTP, http), (GRPC, grpc)):
             try:
-                version = await _version(client, node)
+                version = await _request_etcd_version(client, node)
             except _NotServedError:
                 lacking[protocol] = node
             except UnreachableError:
                 break
         if version is not None and not (
-            HTTP in lacking and (_TOO_OLD.match(version) or await _is_peer_port(http, node))
+            HTTP in lacking and (_UNSUPPORTED_ETCD_VERSION.match(version) or await _is_peer_port(http, node))
         ):
             served.version = served.version or version
             served.lacking |= lacking
@@ -71,7 +71,7 @@ def _client(protocol: str, tls: ssl.SSLContext | None) -> ClusterClient:
     )
 
 
-async def _version(client: ClusterClient, node: str) -> str:
+async def _request_etcd_version(client: ClusterClient, node: str) -> str:
     try:
         response = await client.invoke(node, ETCD.status_request)
         return ETCD.status(response.status, response.body).version

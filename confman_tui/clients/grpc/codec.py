@@ -43,22 +43,22 @@ class Codec:
                 read: _Convert = CODECS[kind]._convert_from_json
                 write: _Convert = CODECS[kind]._convert_to_json
             else:
-                field.type, read, write = _SCALARS.get(kind) or _enum(ENUMS[kind])
+                field.type, read, write = _SCALARS.get(kind) or _enum_type_and_converters(ENUMS[kind])
             if kind != declared:
-                field.label, read, write = _Field.LABEL_REPEATED, _repeated(read), _repeated(write)
+                field.label, read, write = _Field.LABEL_REPEATED, _list_converter(read), _list_converter(write)
             self._from_json[key], to_values[key] = read, write
         descriptor = _POOL.AddSerializedFile(file.SerializeToString()).message_types_by_name[name]
-        self._class = message_factory.GetMessageClass(descriptor)
+        self._message_class = message_factory.GetMessageClass(descriptor)
         self._to_json = {field: (field.name, to_values[field.name]) for field in descriptor.fields}
 
     def encode(self, body: bytes) -> bytes:
         """Convert a JSON body to protobuf. An unknown field raises KeyError instead of being dropped."""
-        return self._class(**self._convert_from_json(msgspec.json.decode(body))).SerializeToString()
+        return self._message_class(**self._convert_from_json(msgspec.json.decode(body))).SerializeToString()
 
     def decode(self, message: bytes) -> dict[str, Any]:
         """Decode a protobuf message into fields for `to_json`, or raise MalformedError."""
         try:
-            return self._convert_to_json(self._class.FromString(message))
+            return self._convert_to_json(self._message_class.FromString(message))
         except (DecodeError, UnicodeError):
             raise MalformedError("a message that can't be decoded") from None
 
@@ -76,7 +76,7 @@ class Codec:
         return values
 
 
-def _enum(names: Sequence[str]) -> tuple[Any, _Convert, _Convert]:
+def _enum_type_and_converters(names: Sequence[str]) -> tuple[Any, _Convert, _Convert]:
     return (
         _Field.TYPE_INT32,
         lambda name: name if isinstance(name, int) else names.index(name),
@@ -84,7 +84,7 @@ def _enum(names: Sequence[str]) -> tuple[Any, _Convert, _Convert]:
     )
 
 
-def _repeated(convert: _Convert) -> _Convert:
+def _list_converter(convert: _Convert) -> _Convert:
     return lambda items: list(map(convert, items[:]))  # a slice of protobuf's list is faster than its iterator
 
 
@@ -98,10 +98,10 @@ def complete_fields_size(data: bytearray) -> int:
     end = 0
     try:
         while True:
-            tag, at = _varint(data, end)
+            tag, at = _read_varint(data, end)
             if tag & 7 not in (0, 2):  # etcd has only integers and fields with a length
                 raise MalformedError("a message that can't be decoded")
-            value, at = _varint(data, at)
+            value, at = _read_varint(data, at)
             at += value if tag & 7 == 2 else 0
             if at > len(data):
                 return end
@@ -110,7 +110,7 @@ def complete_fields_size(data: bytearray) -> int:
         return end
 
 
-def _varint(data: bytearray, at: int) -> tuple[int, int]:
+def _read_varint(data: bytearray, at: int) -> tuple[int, int]:
     value = 0
     for place in range(10):
         value |= (data[at + place] & 127) << 7 * place

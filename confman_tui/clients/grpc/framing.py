@@ -63,13 +63,15 @@ def request_headers(secure: bool, authority: str, path: str, metadata: Iterable[
         *(("content-type", "application/grpc"), ("te", "trailers"), *metadata),
     )
     # table size 0, then literals that are never indexed (RFC 7541, 6.3 and 6.2.3)
-    block = b"\x20" + b"".join(b"\x10" + _literal(name) + _literal(value) for name, value in fields)
+    block = b"\x20" + b"".join(
+        b"\x10" + _encode_hpack_string(name) + _encode_hpack_string(value) for name, value in fields
+    )
     if len(block) > _DEFAULT_FRAME_BYTES:
         raise ValueError("more than 16 KB of request headers")
     return block
 
 
-def _literal(text: str) -> bytes:
+def _encode_hpack_string(text: str) -> bytes:
     data = text.encode("ascii")
     length, rest = bytearray((min(len(data), 127),)), len(data) - 127
     while rest >= 128:
@@ -95,12 +97,12 @@ def _decode_headers(block: bytes) -> _Headers:
         fields = {bytes(name): bytes(value) for name, value in decoder.decode(block, raw=True)}
     except (hpack.HPACKError, ValueError):
         raise MalformedError("headers that can't be decoded") from None
-    http_status, code = _number(fields.pop(b":status", None)), _number(fields.get(b"grpc-status"))
+    http_status, code = _parse_status_code(fields.pop(b":status", None)), _parse_status_code(fields.get(b"grpc-status"))
     status = None if code is None else GrpcStatus(code, unquote(fields.get(b"grpc-message", b"")))
     return _Headers(fields, http_status, fields.get(b"content-type", b"").startswith(b"application/grpc"), status)
 
 
-def _number(text: bytes | None) -> int | None:
+def _parse_status_code(text: bytes | None) -> int | None:
     if text is not None and not (text.isdigit() and len(text) <= 3):
         raise MalformedError("a status that is not a number")
     return None if text is None else int(text)
@@ -130,17 +132,17 @@ class Channel:
         self.headers: Mapping[bytes, bytes] = {}
         self.body = bytearray()
         """Response messages that have not been taken, each behind its `PREFIX`."""
-        self._limit = limit
+        self._max_body_bytes = limit
         self._partial_frame = b""
-        self._stream = -1
+        self._stream_id = -1
         self._closing = False
         self._unsent: bytes | memoryview = b""
-        self._last_flags = _END_STREAM
+        self._final_data_frame_flags = _END_STREAM
         self._initial_window = self._connection_window = self._stream_window = _DEFAULT_WINDOW
-        self._frame_bytes = _DEFAULT_FRAME_BYTES
-        self._consumed = self._stream_consumed = 0
-        self._open_block: tuple[int, int, bytes] | None = None
-        self._control_frames = 0
+        self._max_frame_bytes = _DEFAULT_FRAME_BYTES
+        self._connection_bytes_received = self._stream_bytes_received = 0
+        self._incomplete_header_block: tuple[int, int, bytes] | None = None
+        self._frames_without_progress = 0
         self._delayed_ping_ack = b""
 
     @staticmethod
@@ -154,7 +156,7 @@ class Channel:
 
     @property
     def reusable(self) -> bool:
-        return self.ready and self.status is not None and not self._closing and self._stream < LAST_STREAM_ID
+        return self.ready and self.status is not None and not self._closing and self._stream_id < LAST_STREAM_ID
 
     def start(self, headers: bytes, message: bytes, *, keep_open: bool = False) -> bytes:
         """Begin a call with its `request_headers` and its only request message.
@@ -163,19 +165,19 @@ class Channel:
         """
         if not self.reusable:
             raise NotProcessedError("the connection takes no more calls")
-        stream = self._stream = self._stream + 2
-        self.status, self.headers, self._last_flags = None, {}, 0 if keep_open else _END_STREAM
+        stream = self._stream_id = self._stream_id + 2
+        self.status, self.headers, self._final_data_frame_flags = None, {}, 0 if keep_open else _END_STREAM
         self.body.clear()
-        self._stream_window, self._stream_consumed, self._control_frames = self._initial_window, 0, 0
+        self._stream_window, self._stream_bytes_received, self._frames_without_progress = self._initial_window, 0, 0
         out = _frame(_HEADERS, _END_HEADERS, stream, headers)
         if stream % (2 * _CALLS_PER_BANDWIDTH_PING) == 1:
             out, self._delayed_ping_ack = self._delayed_ping_ack + out, b""
         data = PREFIX.pack(0, len(message)) + message
         size = len(data)
-        if size <= self._frame_bytes and size <= self._connection_window and size <= self._stream_window:
+        if size <= self._max_frame_bytes and size <= self._connection_window and size <= self._stream_window:
             self._connection_window -= size
             self._stream_window -= size
-            return out + _frame(_DATA, self._last_flags, stream, data)
+            return out + _frame(_DATA, self._final_data_frame_flags, stream, data)
         self._unsent = memoryview(data)
         out, self._delayed_ping_ack = (
             self._delayed_ping_ack + out,
@@ -185,17 +187,17 @@ class Channel:
 
     def finish(self) -> bytes:
         """Half-close a call that was kept open, and ignore the rest of its response."""
-        self.status, self._last_flags = self.status or _OK, _END_STREAM
-        return _frame(_DATA, _END_STREAM, self._stream)
+        self.status, self._final_data_frame_flags = self.status or _OK, _END_STREAM
+        return _frame(_DATA, _END_STREAM, self._stream_id)
 
     def _send_more(self) -> bytes:
         frames = []
-        while (size := min(len(self._unsent), self._frame_bytes, self._connection_window, self._stream_window)) > 0:
+        while (size := min(len(self._unsent), self._max_frame_bytes, self._connection_window, self._stream_window)) > 0:
             piece, self._unsent = self._unsent[:size], self._unsent[size:]
             self._connection_window -= size
             self._stream_window -= size
-            self._control_frames = 0
-            frames.append(_frame(_DATA, 0 if self._unsent else self._last_flags, self._stream, piece))
+            self._frames_without_progress = 0
+            frames.append(_frame(_DATA, 0 if self._unsent else self._final_data_frame_flags, self._stream_id, piece))
         return b"".join(frames)
 
     def take_message(self) -> bytes | None:
@@ -232,8 +234,8 @@ class Channel:
                 break
             payload, at = data[at + 9 : end], end
             stream &= _31_BITS
-            self._control_frames += 1
-            if self._open_block is not None:
+            self._frames_without_progress += 1
+            if self._incomplete_header_block is not None:
                 self._on_continuation(kind, flags, stream, payload)
             elif kind == _HEADERS:
                 payload = _unpadded(payload) if flags & _PADDED else payload
@@ -242,21 +244,21 @@ class Channel:
                 out += self._on_data(flags, stream, payload)
             else:
                 out += self._on_control(kind, flags, stream, payload)
-        if self._control_frames > MAX_CONTROL_FRAMES:
+        if self._frames_without_progress > MAX_CONTROL_FRAMES:
             raise TooLargeError("frames without end")
         self._partial_frame = data[at:]
         return out + self._send_more() if self._unsent else out
 
     def _is_current(self, stream: int) -> bool:
-        if stream == self._stream:
+        if stream == self._stream_id:
             return self.status is None
-        if stream > self._stream or not stream & 1:
+        if stream > self._stream_id or not stream & 1:
             raise MalformedError("a frame of a stream that was never opened")
         return False
 
     def _on_continuation(self, kind: int, flags: int, stream: int, payload: bytes) -> None:
-        assert self._open_block is not None
-        (first_flags, first_stream, block), self._open_block = self._open_block, None
+        assert self._incomplete_header_block is not None
+        (first_flags, first_stream, block), self._incomplete_header_block = self._incomplete_header_block, None
         if kind != _CONTINUATION or stream != first_stream:
             raise MalformedError("an interrupted header block")
         if len(block) + len(payload) > MAX_HEADER_BYTES:
@@ -265,7 +267,7 @@ class Channel:
 
     def _on_headers(self, flags: int, stream: int, block: bytes) -> None:
         if not flags & _END_HEADERS:
-            self._open_block = flags, stream, block
+            self._incomplete_header_block = flags, stream, block
             return
         if not self._is_current(stream):
             return
@@ -287,27 +289,27 @@ class Channel:
                     raise MalformedError("success before the request was complete")
                 self._closing, self._unsent = True, b""
             self.status = status
-            self._closing |= not self._last_flags  # or our half of the stream would stay open
+            self._closing |= not self._final_data_frame_flags  # or our half of the stream would stay open
 
     def _on_data(self, flags: int, stream: int, payload: bytes) -> bytes:
-        self._consumed += len(payload)
+        self._connection_bytes_received += len(payload)
         if self._is_current(stream):
             if not self.headers:
                 raise MalformedError("data before the headers")
-            self._stream_consumed += len(payload)
+            self._stream_bytes_received += len(payload)
             if data := _unpadded(payload) if flags & _PADDED else payload:
                 self.body += data
-                self._control_frames = 0
-            if len(self.body) > self._limit:
-                raise TooLargeError(f"a response of more than {self._limit:,} bytes")
+                self._frames_without_progress = 0
+            if len(self.body) > self._max_body_bytes:
+                raise TooLargeError(f"a response of more than {self._max_body_bytes:,} bytes")
             if flags & _END_STREAM:  # how etcd ends the watches on a TLS port when it shuts down
                 raise InterruptedCallError("the call ended without a status")
-        if self._consumed < RECEIVE_WINDOW // 2:
+        if self._connection_bytes_received < RECEIVE_WINDOW // 2:
             return b""
-        out = _frame(_WINDOW_UPDATE, 0, 0, self._consumed.to_bytes(4))
-        if self._stream_consumed:
-            out += _frame(_WINDOW_UPDATE, 0, self._stream, self._stream_consumed.to_bytes(4))
-        self._consumed = self._stream_consumed = 0
+        out = _frame(_WINDOW_UPDATE, 0, 0, self._connection_bytes_received.to_bytes(4))
+        if self._stream_bytes_received:
+            out += _frame(_WINDOW_UPDATE, 0, self._stream_id, self._stream_bytes_received.to_bytes(4))
+        self._connection_bytes_received = self._stream_bytes_received = 0
         return out
 
     def _on_control(self, kind: int, flags: int, stream: int, payload: bytes) -> bytes:
@@ -336,7 +338,7 @@ class Channel:
             raise InterruptedCallError("stream reset")
         elif kind == _GOAWAY:
             self._closing = True
-            if self.status is None and not self.headers and self._stream > int.from_bytes(payload[:4]) & _31_BITS:
+            if self.status is None and not self.headers and self._stream_id > int.from_bytes(payload[:4]) & _31_BITS:
                 raise NotProcessedError("the server is closing the connection")
         return b""
 
@@ -350,5 +352,5 @@ class Channel:
             elif name == _MAX_FRAME_SIZE:
                 if not _DEFAULT_FRAME_BYTES <= value < 2**24:
                     raise MalformedError("an impossible frame size")
-                self._frame_bytes = value
+                self._max_frame_bytes = value
         self.ready = True

@@ -49,7 +49,7 @@ class Route:
         if status.http_status != 200:
             return status.http_status, b""
         if status.code and not (self.streaming and channel.body):
-            return _HTTP_STATUS.get(status.code, 500), _error(status)
+            return _HTTP_STATUS.get(status.code, 500), _error_json(status)
         if self.streaming:
             return 200, self.lines(channel)
         message = channel.take_message()
@@ -61,11 +61,11 @@ class Route:
         """Return a streaming call's new messages and final error as JSON lines, or raise MalformedError."""
         lines = [b'{"result":%b}\n' % to_json(self.decode(message)) for message in iter(channel.take_message, None)]
         if channel.status is not None and channel.status.code:
-            lines.append(b'{"error":%b}\n' % _error(channel.status))
+            lines.append(b'{"error":%b}\n' % _error_json(channel.status))
         return b"".join(lines)
 
 
-def _error(status: GrpcStatus) -> bytes:
+def _error_json(status: GrpcStatus) -> bytes:
     return to_json({"code": status.code, "message": status.message})
 
 
@@ -74,27 +74,33 @@ class LongRange:
 
     def __init__(self, route: Route, channel: Channel) -> None:
         self._decode = route.decode
-        self._compressed, self._left = PREFIX.unpack_from(channel.body)
+        self._compressed, self._remaining_bytes = PREFIX.unpack_from(channel.body)
         del channel.body[: PREFIX.size]
         self._unwritten_fields: dict[str, object] = {}
-        self._in_list = False
+        self._kvs_list_started = False
 
     def next_part(self, channel: Channel) -> bytes:
         """Return the next part of the JSON body, or raise MalformedError."""
         size = complete_fields_size(channel.body)
-        self._left -= size
+        self._remaining_bytes -= size
         fields = self._decode(bytes(channel.body[:size]))
         del channel.body[:size]
         items, part = fields.pop("kvs", None), b""
         self._unwritten_fields |= fields
         if items:
-            if self._in_list:
+            if self._kvs_list_started:
                 part = b"," + to_json(items)[1:-1]
             else:
                 part = to_json({"header": self._unwritten_fields.pop("header", None), "kvs": items})[:-2]
-            self._in_list = True
+            self._kvs_list_started = True
         if channel.status is None:
             return part
-        if channel.status.code or self._compressed or self._left or channel.body or not self._in_list:
+        if (
+            channel.status.code
+            or self._compressed
+            or self._remaining_bytes
+            or channel.body
+            or not self._kvs_list_started
+        ):
             raise MalformedError("a truncated message")
         return part + (b"]," if self._unwritten_fields else b"]") + to_json(self._unwritten_fields)[1:]

@@ -28,7 +28,7 @@ class _Connection(asyncio.Protocol):
     def __init__(self) -> None:
         self.channel = Channel(MAX_BUFFERED_BYTES)
         self.failure: Exception | None = None
-        self._changed = asyncio.Event()
+        self._data_or_failure_arrived = asyncio.Event()
         self._paused = False
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -43,14 +43,14 @@ class _Connection(asyncio.Protocol):
         except GrpcError as error:
             self.close(error)
             return
-        self._changed.set()
+        self._data_or_failure_arrived.set()
         if len(self.channel.body) > STREAMING_THRESHOLD_BYTES and self.channel.status is None and not self._paused:
             self._paused = True
             self._transport.pause_reading()
 
     def connection_lost(self, exc: Exception | None) -> None:
         self.failure = self.failure or exc or InterruptedCallError("connection closed")
-        self._changed.set()
+        self._data_or_failure_arrived.set()
 
     def send(self, data: bytes) -> None:
         if data and not self._transport.is_closing():
@@ -58,14 +58,14 @@ class _Connection(asyncio.Protocol):
 
     async def wait_for_data(self) -> None:
         """Wait for new data. A failure is raised only after the data that preceded it was consumed."""
-        if not self._changed.is_set():
+        if not self._data_or_failure_arrived.is_set():
             if self.failure is not None:
                 raise self.failure
             if self._paused and not self._transport.is_closing():
                 self._paused = False
                 self._transport.resume_reading()
-            await self._changed.wait()
-        self._changed.clear()
+            await self._data_or_failure_arrived.wait()
+        self._data_or_failure_arrived.clear()
 
     def close(self, error: Exception | None = None) -> None:
         self.connection_lost(error)
@@ -84,14 +84,14 @@ def _httpx_errors() -> Iterator[None]:
 
 class _StreamedBody(httpx.AsyncByteStream):
     def __init__(self, connection: _Connection, more: Callable[[Channel], bytes], release: Callable[[], None]) -> None:
-        self._connection, self._more, self._release = connection, more, release
+        self._connection, self._read_next_part, self._release = connection, more, release
 
     async def __aiter__(self) -> AsyncIterator[bytes]:
         channel = self._connection.channel
         with _httpx_errors():
             while True:
                 ended = channel.status is not None
-                if part := self._more(channel):
+                if part := self._read_next_part(channel):
                     yield part
                 if ended:
                     return
@@ -108,14 +108,14 @@ class GrpcTransport(LightTransport):
         super().__init__(tls)
         self._http2_tls = http2_context(tls)
         self._idle_grpc_connections: dict[Origin, list[_Connection]] = {}
-        self._route = lru_cache(maxsize=128)(Route)
+        self._cached_route = lru_cache(maxsize=128)(Route)
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
         url = request.url
         if not url.path.startswith("/v3/"):
             return await super().handle_async_request(request)
         headers = tuple(field for field in request.headers.multi_items() if field[0] != "content-length")
-        route = self._route(url.scheme == "https", url.netloc.decode(), url.path, headers)
+        route = self._cached_route(url.scheme == "https", url.netloc.decode(), url.path, headers)
         message, origin = route.encode(request.content), origin_of(url)
         connection = self._take_idle(origin) or await self._connect(request, _Connection, self._http2_tls)
         try:

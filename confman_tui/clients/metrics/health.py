@@ -15,10 +15,10 @@ from confman_tui.clients.metrics.exposition import MAX_COUNT, MAX_LINES
 from confman_tui.clients.metrics.totals import Histogram
 from confman_tui.systems.interface import Metrics
 
-WINDOW_S: Final = 60.0
+FSYNC_WINDOW_S: Final = 60.0
 MIN_FSYNCS: Final = 20
 """With fewer fsyncs in the window, the percentile covers the time since the node started."""
-_REMOTE: Final = re.compile(rb'Remote="([0-9a-f]{1,16})"')
+_PEER_ID_LABEL: Final = re.compile(rb'Remote="([0-9a-f]{1,16})"')
 
 
 class HealthReader:
@@ -26,14 +26,14 @@ class HealthReader:
 
     def __init__(self, metrics: Metrics) -> None:
         self._metrics = metrics
-        self._window: deque[tuple[float, Histogram]] = deque()
+        self._recent_fsync_histograms: deque[tuple[float, Histogram]] = deque()
 
     def read(self, body: bytes, fsyncs: Histogram, at: float) -> HealthMetrics:
         """Return a scrape's health data. ``fsyncs`` is the cumulative histogram in ``body``, scraped at ``at``."""
-        window, series = self._window, self._metrics.health
+        window, series = self._recent_fsync_histograms, self._metrics.health
         if window and fsyncs.count < window[-1][1].count:
             window.clear()  # the node has restarted
-        while len(window) > 1 and window[0][0] < at - WINDOW_S:
+        while len(window) > 1 and window[0][0] < at - FSYNC_WINDOW_S:
             window.popleft()
         base = window[0][1] if window and fsyncs.count - window[0][1].count >= MIN_FSYNCS else Histogram()
         if fsyncs.buckets:
@@ -41,13 +41,13 @@ class HealthReader:
         else:
             p99 = latest = fsyncs.p99_ms
         window.append((at, fsyncs))
-        peers = [(_REMOTE.search(labels), active) for labels, active in _samples(body, series.peers)]
+        peers = [(_PEER_ID_LABEL.search(labels), active) for labels, active in _samples(body, series.peers)]
         return HealthMetrics(
             fsync_p99_ms=p99,
             fsyncs=fsyncs.count - base.count,
             latest_fsync_p99_ms=latest,
-            quota_bytes=_value(body, series.quota),
-            commits=_value(body, series.commits),
+            quota_bytes=_first_sample_value(body, series.quota),
+            commits=_first_sample_value(body, series.commits),
             live_peers=tuple(peer[1].decode() for peer, active in peers if peer and active) if peers else None,
         )
 
@@ -66,7 +66,7 @@ def p99_between(before: Histogram, after: Histogram) -> float | None:
     return lower
 
 
-def _value(body: bytes, name: str) -> int | None:
+def _first_sample_value(body: bytes, name: str) -> int | None:
     return next((int(value) for _, value in _samples(body, name)), None)
 
 

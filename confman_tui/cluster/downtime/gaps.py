@@ -74,22 +74,22 @@ class WriteStream:
         """How long to wait for late reports; longer if other processes report writes."""
         self._bounds = OutageBounds()
         self.evidence = self._bounds.evidence
-        self._started_in: deque[float] = deque()
+        self._start_queue: deque[float] = deque()
         self._withdrawn: deque[float] = deque()
-        self._acks_in: deque[_Ack] = deque()
-        self._report_start = self._started_in.append
-        self._report_ack = self._acks_in.append
+        self._ack_queue: deque[_Ack] = deque()
+        self._report_start = self._start_queue.append
+        self._report_ack = self._ack_queue.append
         self._pending_starts: list[float] = []
         self._pending_acks: list[_Ack] = []
-        self._recent: deque[float] = deque(maxlen=_RECENT_STARTS)
+        self._recent_starts: deque[float] = deque(maxlen=_RECENT_STARTS)
         self.history = AckHistory()
         self.usual = UsualGap()
-        self._ack: float | None = None
+        self._last_processed_ack: float | None = None
         self._gap_start: float | None = None
-        self._first_after: float | None = None
+        self._first_attempt_in_gap: float | None = None
         self._first_attempt_since_ack: float | None = None
         self._attempt_spacing_s = 0.0
-        self._intended = 0
+        self._starts_in_gap = 0
         self._windows: deque[Gap] = deque(maxlen=_MAX_WINDOWS)
 
     def started(self, at: float) -> None:
@@ -116,17 +116,17 @@ class WriteStream:
         """Report several acknowledged writes, as `acknowledged` does."""
         if acks:
             self.last_ack = acks[-1][0]
-            self._acks_in.extend(acks)
+            self._ack_queue.extend(acks)
 
     def drain(self, now: float) -> WriteActivity:
         """Process the reports older than `settle_s`. Call several times a second, from one thread only."""
-        take = self._acks_in.popleft
-        acks = [take() for _ in range(len(self._acks_in))]
+        take = self._ack_queue.popleft
+        acks = [take() for _ in range(len(self._ack_queue))]
         self.latest_write_by_node = {node: (started, at) for at, started, _, node in acks}
         slots = Counter([floor(ack[0] * SLOTS_PER_SECOND) for ack in acks])
         self._pending_acks += acks
-        take_start = self._started_in.popleft
-        self._pending_starts += [take_start() for _ in range(len(self._started_in))]
+        take_start = self._start_queue.popleft
+        self._pending_starts += [take_start() for _ in range(len(self._start_queue))]
         if self._withdrawn:
             never = {self._withdrawn.popleft() for _ in range(len(self._withdrawn))}
             self._pending_starts = [start for start in self._pending_starts if start not in never]
@@ -149,15 +149,15 @@ class WriteStream:
 
     @property
     def last_processed_ack(self) -> float | None:
-        return self._ack
+        return self._last_processed_ack
 
     def last_ack_before(self, at: float) -> float | None:
         """Return the last acknowledgement up to a recent time, to within 20 ms, unprocessed reports included."""
-        if self._ack is not None and self._ack > at:
+        if self._last_processed_ack is not None and self._last_processed_ack > at:
             gap = self.history.longest_gap(at, at)
             return at if gap is None else gap[0].start
-        reported = (ack[0] for ack in (*self._pending_acks, *self._acks_in.copy()))
-        return max((acked for acked in reported if acked <= at), default=self._ack)
+        reported = (ack[0] for ack in (*self._pending_acks, *self._ack_queue.copy()))
+        return max((acked for acked in reported if acked <= at), default=self._last_processed_ack)
 
     def _process_until(self, horizon: float) -> Iterator[Gap]:
         starts, acks = self._pending_starts, self._pending_acks
@@ -165,9 +165,9 @@ class WriteStream:
         ack_count = bisect_right(acks, (horizon, float("inf")))
         position = 0
         ready = acks[:ack_count]
-        if self._without_gaps(ready):
+        if self._can_batch(ready):
             position = bisect_right(starts, ready[-1][0], hi=start_count)
-            self._take_without_gaps(ready, starts[:position])
+            self._process_batch(ready, starts[:position])
             ready = []
         for at, begun, intended, node in ready:
             while position < start_count and starts[position] <= at:
@@ -181,12 +181,12 @@ class WriteStream:
         del starts[:start_count]
         del acks[:ack_count]
 
-    def _without_gaps(self, acks: list[_Ack]) -> bool:
+    def _can_batch(self, acks: list[_Ack]) -> bool:
         """Return whether these sorted acknowledgements have no gap or wait to record, and so can be batched.
 
         Processing thousands a second one by one would take several per cent of the load's CPU time.
         """
-        before = self._ack
+        before = self._last_processed_ack
         if before is None or len(acks) < _MIN_ACKS_PER_BATCH or not 0 < acks[0][0] - before < _MIN_GAP_S:
             return False
         times = [ack[0] for ack in acks]
@@ -195,61 +195,61 @@ class WriteStream:
         ended = next((gap.end for gap in reversed(self._windows) if gap.end is not None), None)
         return ended is None or min(ack[2] for ack in acks) >= ended
 
-    def _take_without_gaps(self, acks: list[_Ack], starts: list[float]) -> None:
+    def _process_batch(self, acks: list[_Ack], starts: list[float]) -> None:
         """Process a batch, with the same result as `_on_start` and `_on_ack` for each event."""
-        before = self._ack
+        before = self._last_processed_ack
         assert before is not None
         last = acks[-1][0]
         self.history.add([ack[0] for ack in acks])
         # a start is processed only after a later one
-        newest = self._recent[-1] if self._recent else float("-inf")
-        self._recent.extend(sorted({start for start in starts[-_RECENT_STARTS:] if start > newest}))
+        newest = self._recent_starts[-1] if self._recent_starts else float("-inf")
+        self._recent_starts.extend(sorted({start for start in starts[-_RECENT_STARTS:] if start > newest}))
         self._bounds.waits.add([(ack[0], ack[0] - ack[1]) for ack in acks])
         times = sorted({ack[0] for ack in acks})
         self.usual.add_between([before, *times])
-        self._ack = self._gap_start = last
-        self._first_after = self._first_attempt_since_ack = None
+        self._last_processed_ack = self._gap_start = last
+        self._first_attempt_in_gap = self._first_attempt_since_ack = None
         self._attempt_spacing_s = 0.0
-        self._intended = 0
+        self._starts_in_gap = 0
 
     def _on_start(self, at: float) -> None:
-        before = self._recent[-1] if self._recent else None
+        before = self._recent_starts[-1] if self._recent_starts else None
         if before is not None and at < before:
-            self._intended += 1
+            self._starts_in_gap += 1
             return
         if self._first_attempt_since_ack is None:
             self._first_attempt_since_ack = at
-        if self._first_after is None:
-            self._first_after = at
+        if self._first_attempt_in_gap is None:
+            self._first_attempt_in_gap = at
             self._attempt_spacing_s = at - before if before is not None else 0.0
-            if self._ack is None or self.usual.is_exceeded_by(at - self._ack):
+            if self._last_processed_ack is None or self.usual.is_exceeded_by(at - self._last_processed_ack):
                 self._gap_start = at
         elif before is not None and at - before > IDLE_S and self.usual.is_exceeded_by(at - before):
             self._abandon_window(before)
-            self._first_after = self._gap_start = at
+            self._first_attempt_in_gap = self._gap_start = at
             self._attempt_spacing_s = at - before
-            self._intended = 0
-        self._intended += 1
+            self._starts_in_gap = 0
+        self._starts_in_gap += 1
         if before is None or at > before:
-            self._recent.append(at)
+            self._recent_starts.append(at)
 
     def _abandon_window(self, last_try: float) -> None:
         """Record an outage whose end is unknown, because the load ended first."""
         if self._gap_start is not None and self.usual.is_exceeded_by(last_try - self._gap_start):
             self._windows.append(
-                Gap(self._gap_start, None, Bounds(0.0, self._attempt_spacing_s), self._intended, counts=True)
+                Gap(self._gap_start, None, Bounds(0.0, self._attempt_spacing_s), self._starts_in_gap, counts=True)
             )
 
     def _on_ack(self, at: float, begun: float, intended: float, node: str) -> Gap | None:
         self.history.add((at,))
-        before = self._ack
+        before = self._last_processed_ack
         if before is not None and at <= before:
             self._bounds.waits.add([(at, at - begun)])
             self._record_wait(at, intended)
             return None
-        self._ack = at
+        self._last_processed_ack = at
         worth = before is None or at - before >= _MIN_GAP_S
-        closed = self._close(at, begun, before, node) if worth else None
+        closed = self._close_gap(at, begun, before, node) if worth else None
         if before is not None:
             tried = (
                 self._first_attempt_since_ack
@@ -260,17 +260,19 @@ class WriteStream:
         self._bounds.waits.add([(at, at - begun)])
         self._record_wait(at, intended)
         self._gap_start = at
-        self._first_after = self._first_attempt_since_ack = None
+        self._first_attempt_in_gap = self._first_attempt_since_ack = None
         self._attempt_spacing_s = 0.0
-        self._intended = 0
+        self._starts_in_gap = 0
         return closed
 
-    def _close(self, at: float, begun: float, before: float | None, node: str) -> Gap | None:
-        beginning = self._bounds.beginning(self._gap_start, begun, before, self._first_after, self._attempt_spacing_s)
+    def _close_gap(self, at: float, begun: float, before: float | None, node: str) -> Gap | None:
+        beginning = self._bounds.beginning(
+            self._gap_start, begun, before, self._first_attempt_in_gap, self._attempt_spacing_s
+        )
         begin = beginning.start
         if at - begin < _MIN_GAP_S:
             return None
-        earlier = next((start for start in reversed(self._recent) if start < begun), None)
+        earlier = next((start for start in reversed(self._recent_starts) if start < begun), None)
         bounds = self._bounds.bounds(beginning, at, begun, node, earlier)
         counts = bounds.proven and self.usual.is_exceeded_by(at - begin)
         if not counts and at - begin > MIN_WINDOW_S and (lost := self.evidence.leader_lost(begin, at)) is not None:
@@ -279,7 +281,7 @@ class WriteStream:
                 replace(beginning, latest=max(begin, lost), cold=False), at, begun, node, earlier
             )
             counts = bounds.proven
-        gap = Gap(begin, at, bounds, self._intended, counts)
+        gap = Gap(begin, at, bounds, self._starts_in_gap, counts)
         self.history.add_gap(gap)
         if not counts:
             return None
@@ -298,14 +300,17 @@ class WriteStream:
             gap.longest_wait = max(gap.longest_wait, at - intended)
 
     def _open_window(self, now: float) -> WriteWindow | None:
-        if self._gap_start is None or self._first_after is None:
+        if self._gap_start is None or self._first_attempt_in_gap is None:
             return None
-        quiet = now - self._recent[-1]
+        quiet = now - self._recent_starts[-1]
         if (
             not self.usual.is_exceeded_by(now - self._gap_start)
             or (quiet > IDLE_S and self.usual.is_exceeded_by(quiet))
             or self._pending_acks
-            or not (self._bounds.is_overdue(now - self._first_after) or self.evidence.trouble_since(self._gap_start))
+            or not (
+                self._bounds.is_overdue(now - self._first_attempt_in_gap)
+                or self.evidence.trouble_since(self._gap_start)
+            )
         ):
             return None
-        return WriteWindow(self._gap_start, None, self._attempt_spacing_s, self._intended)
+        return WriteWindow(self._gap_start, None, self._attempt_spacing_s, self._starts_in_gap)

@@ -22,11 +22,11 @@ class ServiceEvidence:
     """Records polls and failed writes from any thread, and is queried on one thread."""
 
     def __init__(self) -> None:
-        self._reported: deque[tuple[float, str, bool, bool]] = deque()
-        self._report = self._reported.append
-        self._failed: dict[str, deque[float]] = {}
-        self._polled: dict[str, deque[tuple[float, bool]]] = {}
-        self._failures: deque[float] = deque(maxlen=_MAX_FAILURES)
+        self._report_queue: deque[tuple[float, str, bool, bool]] = deque()
+        self._report = self._report_queue.append
+        self._failed_writes_by_node: dict[str, deque[float]] = {}
+        self._polls_by_node: dict[str, deque[tuple[float, bool]]] = {}
+        self._failed_write_times: deque[float] = deque(maxlen=_MAX_FAILURES)
 
     def failed(self, started: float, node: str) -> None:
         """Record that a write sent to this node at this time was not acknowledged."""
@@ -39,32 +39,32 @@ class ServiceEvidence:
 
     def process_reports(self) -> None:
         """Sort the queued reports by node. Call before any query."""
-        take = self._reported.popleft
-        for _ in range(len(self._reported)):
+        take = self._report_queue.popleft
+        for _ in range(len(self._report_queue)):
             at, node, poll, leads = take()
             if poll:
-                self._polled.setdefault(node, deque(maxlen=_MAX_EVENTS_PER_NODE)).append((at, leads))
+                self._polls_by_node.setdefault(node, deque(maxlen=_MAX_EVENTS_PER_NODE)).append((at, leads))
             else:
-                self._failures.append(at)
-                starts = self._failed.setdefault(node, deque(maxlen=_MAX_EVENTS_PER_NODE))
+                self._failed_write_times.append(at)
+                starts = self._failed_writes_by_node.setdefault(node, deque(maxlen=_MAX_EVENTS_PER_NODE))
                 if not starts or abs(at - starts[-1]) >= _MIN_FAILURE_SPACING_S:
                     starts.append(at)
 
     def failures_between(self, since: float, until: float) -> int:
-        return sum(since <= at < until for at in self._failures)
+        return sum(since <= at < until for at in self._failed_write_times)
 
     def last_unwritable_at(self, node: str, since: float, until: float) -> float | None:
         """Return the last time in [since, until] at which the node is known to have accepted no writes."""
-        found = [at for at in self._failed.get(node, ()) if since <= at <= until]
+        found = [at for at in self._failed_writes_by_node.get(node, ()) if since <= at <= until]
         # Followers of etcd and Consul forward writes, so not leading means nothing while another node leads.
-        if not self._one_leader(since - _POLLS_APART_S, until + _POLLS_APART_S):
-            found += [at for at, leads in self._polled.get(node, ()) if not leads and since <= at <= until]
+        if not self._had_stable_leader(since - _POLLS_APART_S, until + _POLLS_APART_S):
+            found += [at for at, leads in self._polls_by_node.get(node, ()) if not leads and since <= at <= until]
         return max(found, default=None)
 
     def leader_lost(self, since: float, until: float) -> float | None:
         """Return when a poll first showed a leader loss that lasted to ``until``, ignoring one late response."""
         found = []
-        for polls in self._polled.values():
+        for polls in self._polls_by_node.values():
             led = max((at for at, leads in polls if leads and at <= until), default=until)
             after = [at for at, _ in polls if led < at <= until]
             if len(after) > 1 and after[0] >= since - _POLLS_APART_S and until - after[0] > _MAX_RESPONSE_S:
@@ -73,12 +73,12 @@ class ServiceEvidence:
 
     def trouble_since(self, since: float) -> bool:
         """Return whether a write has failed or a leader was lost since about this time."""
-        failed = any(starts[-1] >= since for starts in self._failed.values())
+        failed = any(starts[-1] >= since for starts in self._failed_writes_by_node.values())
         return failed or self.last_leading(since - _POLLS_APART_S, float("inf")) is not None
 
-    def _one_leader(self, since: float, until: float) -> bool:
+    def _had_stable_leader(self, since: float, until: float) -> bool:
         """Return whether one node led at each of its polls in this period, and no other node at any."""
-        roles = [{leads for at, leads in polls if since <= at <= until} for polls in self._polled.values()]
+        roles = [{leads for at, leads in polls if since <= at <= until} for polls in self._polls_by_node.values()]
         return [role for role in roles if True in role] == [{True}]
 
     def last_leading(self, since: float, until: float) -> float | None:
@@ -88,7 +88,7 @@ class ServiceEvidence:
         """
         found = [
             at
-            for polls in self._polled.values()
+            for polls in self._polls_by_node.values()
             for (at, leads), (_, still) in pairwise(polls)
             if leads and not still and since <= at <= until
         ]

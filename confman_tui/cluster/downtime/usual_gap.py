@@ -22,28 +22,28 @@ class UsualGap:
     def __init__(self) -> None:
         self._gaps: deque[tuple[float, float]] = deque(maxlen=_MAX_GAPS)
         """(end, length) of each gap."""
-        self._median: float | None = None
+        self._cached_median: float | None = None
 
     def add(self, end: float, seconds: float) -> None:
         self._gaps.append((end, seconds))
-        self._forget(end)
+        self._drop_old_gaps(end)
 
     def add_between(self, times: Iterable[float]) -> None:
         """Add the gaps between these times, which must be increasing."""
         for earlier, later in pairwise([*times][-_MAX_GAPS - 1 :]):
             self._gaps.append((later, later - earlier))
-        self._forget(self._gaps[-1][0])
+        self._drop_old_gaps(self._gaps[-1][0])
 
-    def _forget(self, at: float) -> None:
+    def _drop_old_gaps(self, at: float) -> None:
         while len(self._gaps) > _MIN_GAPS and self._gaps[0][0] < at - _SPAN_S:
             self._gaps.popleft()
-        self._median = None
+        self._cached_median = None
 
     @property
     def threshold_s(self) -> float:
-        if self._median is None:
-            self._median = median(seconds for _, seconds in self._gaps) if self._gaps else 0.0
-        return max(MIN_WINDOW_S, USUAL_GAP_FACTOR * self._median)
+        if self._cached_median is None:
+            self._cached_median = median(seconds for _, seconds in self._gaps) if self._gaps else 0.0
+        return max(MIN_WINDOW_S, USUAL_GAP_FACTOR * self._cached_median)
 
     def is_exceeded_by(self, seconds: float) -> bool:
         # Computing the median costs far more than this comparison, and nearly every gap is short.

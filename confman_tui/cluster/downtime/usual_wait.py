@@ -10,7 +10,7 @@ from statistics import median
 _MAX_WAITS, _MAX_SAMPLES = 32, 15
 _SAMPLE_EVERY_S = 0.1
 _MIN_SAMPLES = 4
-_OUTLIER_S, _OUTLIER_TIMES = 0.5, 4.0
+_OUTLIER_S, _OUTLIER_MEDIAN_FACTOR = 0.5, 4.0
 """A latency is ignored as an outlier if it exceeds both this many seconds and this multiple of the median."""
 
 
@@ -39,5 +39,5 @@ class UsualWait:
     def longest_s(self) -> float:
         """The longest recent latency, without outliers."""
         typical = median(self._samples) if self._samples else 0.0
-        limit = max(_OUTLIER_S, _OUTLIER_TIMES * typical)
+        limit = max(_OUTLIER_S, _OUTLIER_MEDIAN_FACTOR * typical)
         return max([typical, *(wait for wait in self._waits if wait <= limit)])

@@ -50,7 +50,7 @@ class ResponseLog:
         """Create the log; ``timeout_s`` is the system's longest election timeout."""
         self.look_back_s = max(LOOK_BACK_S, timeout_s)
         self._polls: deque[Poll] = deque(maxlen=_MAX_POLLS)
-        self._last: dict[str, Poll] = {}
+        self._last_expired_success: dict[str, Poll] = {}
         """By node, the last successful poll that was dropped from the log."""
         self._writes: deque[tuple[str, float, float]] = deque(maxlen=_MAX_WRITES)
 
@@ -60,14 +60,14 @@ class ResponseLog:
         while polls[0].answered < poll.answered - RESPONSE_HISTORY_S:
             old = polls.popleft()
             if old.kind is PollKind.ANSWER:
-                self._last[old.node] = old
+                self._last_expired_success[old.node] = old
 
     def add_write(self, node: str, sent: float, acknowledged: float) -> None:
         """Record an acknowledged write; a sample every few tenths of a second is enough."""
         self._writes.append((node, sent, acknowledged))
 
     def snapshot(self) -> RecentResponses:
-        return RecentResponses((*self._last.values(), *self._polls), tuple(self._writes))
+        return RecentResponses((*self._last_expired_success.values(), *self._polls), tuple(self._writes))
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,12 +135,12 @@ def diagnose_cause(known: ElectionEvidence) -> CauseDiagnosis:
     silences = {node: _worst_silence(known, node) for node in {poll.node for poll in known.responses.polls}}
     own = silences.get(known.old_leader)
     if own is None:
-        return _unknown("the old leader was not polled before the election")
+        return _unknown_cause("the old leader was not polled before the election")
     if own.refused or _exited_before_new_term(known):
         return CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader refused connections: its process had ended")
     if own.gone and not _others_responded_during(known, own):
         silent = f"the old leader {_format_silence(known, own)}"
-        return _unknown(f"no node answered the polls, which may have been held up themselves: {silent}")
+        return _unknown_cause(f"no node answered the polls, which may have been held up themselves: {silent}")
     if own.gone:
         return CauseDiagnosis(ElectionCause.NODE_GONE, f"the old leader {_format_silence(known, own)}")
     if known.left:
@@ -151,19 +151,19 @@ def diagnose_cause(known: ElectionEvidence) -> CauseDiagnosis:
         text = f"{away} of {known.voter_count} nodes did not answer: the old leader had no majority"
         return CauseDiagnosis(ElectionCause.NODE_GONE, text)
     if own.seconds >= GONE_S:
-        return _unknown(f"the old leader's state is unknown: it was not polled for {own.seconds:.1f} s")
+        return _unknown_cause(f"the old leader's state is unknown: it was not polled for {own.seconds:.1f} s")
     return _cause_of_live_leader(known, _format_responses(known, own), len(gone), len(silences) - len(gone))
 
 
 def _cause_of_live_leader(known: ElectionEvidence, replies: str, away: int, responding: int) -> CauseDiagnosis:
     """Determine why a leader that kept responding was replaced; ``replies`` describes its responses."""
     if known.suspect:
-        return _unknown(f"{replies}, but {known.suspect}")
+        return _unknown_cause(f"{replies}, but {known.suspect}")
     if known.joined is None and any(
         poll.node == known.old_leader and poll.kind is not PollKind.ANSWER and poll.answered >= known.lost_at
         for poll in known.responses.polls
     ):
-        return _unknown(f"{replies}, but stopped responding as it was replaced")
+        return _unknown_cause(f"{replies}, but stopped responding as it was replaced")
     if known.joined is None:
         return CauseDiagnosis(ElectionCause.PARTITION, f"{replies}, but did not follow its successor")
     if (late_s := known.joined - known.successor_served_at) > CUT_OFF_S:
@@ -188,7 +188,7 @@ def _exited_before_new_term(known: ElectionEvidence) -> bool:
     )
 
 
-def _unknown(evidence: str) -> CauseDiagnosis:
+def _unknown_cause(evidence: str) -> CauseDiagnosis:
     return CauseDiagnosis(ElectionCause.UNKNOWN, evidence)
 
 

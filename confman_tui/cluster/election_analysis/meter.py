@@ -40,29 +40,29 @@ class ElectionMeter:
         self._writes = writes
         self._view: ClusterView | None = None
         self._faults = faults
-        self._transfers = transfers
+        self._supports_transfer = transfers
         self._election_timeout_s = timeout_s
         self._responses = ResponseLog(timeout_s)
         self._leading_since = 0.0
         self._term: int | None = None
-        self._advanced: deque[tuple[ElectionStep, int]] = deque(maxlen=64)
-        self._open: OpenElection | None = None
-        self._agreed: tuple[str, float] | None = None
+        self._term_increases: deque[tuple[ElectionStep, int]] = deque(maxlen=64)
+        self._open_election: OpenElection | None = None
+        self._agreed_leader: tuple[str, float] | None = None
         self._reads: deque[tuple[float, float, int, int]] = deque(maxlen=_MAX_READ_INTERVALS)
         self._load_since = float("-inf")
         self._undisturbed_since = float("-inf")
 
     @property
     def under_way(self) -> bool:
-        return self._open is not None and self._open.ended is None
+        return self._open_election is not None and self._open_election.ended is None
 
     def load_changed(self, at: float) -> None:
         """Record a change in the number of writers: throughput before and after can't be compared."""
         self._load_since = at
-        if self._open is not None and self._open.ended is not None:
-            self._open = None
-        elif self._open is not None:
-            self._open.load_since = at
+        if self._open_election is not None and self._open_election.ended is not None:
+            self._open_election = None
+        elif self._open_election is not None:
+            self._open_election.load_since = at
 
     def add_reads(self, start: float, end: float, ok: int, failed: int) -> None:
         """Record the reads that ended in [start, end). They count toward an election by their overlap."""
@@ -71,18 +71,18 @@ class ElectionMeter:
     def polled(self, poll: Poll) -> None:
         """Record a poll. Call this after `on_fact` for the cluster changes that the poll revealed."""
         self._responses.add_poll(poll)
-        if self._open is not None:
-            self._open.polled(poll, self._responses)
+        if self._open_election is not None:
+            self._open_election.polled(poll, self._responses)
 
     def on_agreement(self, on: str | None, since: float | None) -> None:
         """Record the leader that all nodes name (``on``; None if they differ), and since when. Call after each poll."""
         if not self._faults.isolated:
-            self._agreed = None if on is None or since is None else (on, since)
+            self._agreed_leader = None if on is None or since is None else (on, since)
             self._note_agreement()
 
     def on_view(self, view: ClusterView) -> None:
         """Take the view after a poll. While a node is isolated, the agreement of the others is read from it."""
-        self._view, opened = view, self._open
+        self._view, opened = view, self._open_election
         # A fault may be confirmed only after the leader was lost.
         if opened is not None and opened.fault is None and opened.ended is None:
             self._attribute_to_fault(opened)
@@ -97,56 +97,64 @@ class ElectionMeter:
         named = {(node.names_leader if node.ready else None, node.term) for node in others}
         on = next(iter(named))[0] if len(named) == 1 else None
         if on is None or on in isolated:
-            self._agreed = None
-        elif self._agreed is None or self._agreed[0] != on:
-            self._agreed = (on, max(node.last_answer or 0.0 for node in others))
+            self._agreed_leader = None
+        elif self._agreed_leader is None or self._agreed_leader[0] != on:
+            self._agreed_leader = (on, max(node.last_answer or 0.0 for node in others))
         self._note_agreement()
 
     def on_fact(self, fact: Fact) -> tuple[Election, ...]:
         seen = ElectionStep(fact.at, fact.uncertainty_s)
         ended: tuple[Election, ...] = ()
         if fact.kind is FactKind.LEADER_LOST and fact.node is not None:
-            ended = self._on_lost(fact, fact.node, seen)
+            ended = self._on_leader_lost(fact, fact.node, seen)
         elif fact.kind is FactKind.TERM_ADVANCED and fact.term is not None:
-            self._advanced.append((seen, fact.term))
+            self._term_increases.append((seen, fact.term))
             self._on_term(seen, fact.term)
         elif fact.kind is FactKind.ELECTED:
             self._on_claim(seen, fact.term)
         elif fact.kind is FactKind.LEADER_SERVING:
             self._on_serving(fact, seen)
-        elif fact.kind is FactKind.ALL_AGREE and self._open is not None and fact.node == self._open.new_leader:
-            self._open.agree = self._open.agree or seen
-        elif fact.kind is FactKind.MEMBER_REMOVED and self._open is not None and fact.node == self._open.old_leader:
-            self._open.on_old_leader_removed(fact.at)
+        elif (
+            fact.kind is FactKind.ALL_AGREE
+            and self._open_election is not None
+            and fact.node == self._open_election.new_leader
+        ):
+            self._open_election.agree = self._open_election.agree or seen
+        elif (
+            fact.kind is FactKind.MEMBER_REMOVED
+            and self._open_election is not None
+            and fact.node == self._open_election.old_leader
+        ):
+            self._open_election.on_old_leader_removed(fact.at)
         return ended
 
     def tick(self, now: float) -> tuple[Election, ...]:
         """Update the measurement; call after each `WriteStream.drain`."""
         for node, (sent, acknowledged) in self._writes.latest_write_by_node.items():
             self._responses.add_write(node, sent, acknowledged)
-        opened = self._open
+        opened = self._open_election
         if opened is None or opened.serving is None:
             return ()
         if opened.ended is None:
             return self._end(opened, now) if self._is_over(opened, now) else ()
-        return self._recover(opened, now)
+        return self._measure_recovery(opened, now)
 
     def unfinished(self) -> Election | None:
         """Return the election in progress as far as it is known, for a run that ends during the election."""
-        opened = self._open
+        opened = self._open_election
         return self._measure(opened) if opened is not None and opened.ended is None else None
 
     def _measure(self, opened: OpenElection) -> Election:
         election = opened.measure(self._writes, self._reads)
         voters = [] if self._view is None else [member.label for member in self._view.membership.voters]
         suspect = self._faults.suspect(opened.lost.at)
-        return opened.with_cause(election, voters, self._responses, suspect, transfers=self._transfers)
+        return opened.with_cause(election, voters, self._responses, suspect, transfers=self._supports_transfer)
 
     # Steps of an election
 
-    def _on_lost(self, fact: Fact, node: str, seen: ElectionStep) -> tuple[Election, ...]:
+    def _on_leader_lost(self, fact: Fact, node: str, seen: ElectionStep) -> tuple[Election, ...]:
         ended: tuple[Election, ...] = ()
-        opened = self._open
+        opened = self._open_election
         if opened is not None and opened.ended is None:
             if opened.serving is None or not opened.has_new_write(self._writes):
                 opened.serving = opened.agree = opened.new_leader = opened.term_after = None
@@ -157,7 +165,7 @@ class ElectionMeter:
         lost_seen = max(fact.at, fact.seen)
         if self._view is not None and all(one.node != node for one in self._view.nodes):
             seen = ElectionStep(seen.at, seen.at - self._last_sign_of_unlisted(seen.at - seen.uncertainty))
-        self._open = opened = OpenElection(None, seen.at - seen.uncertainty, node, known, seen, lost_seen)
+        self._open_election = opened = OpenElection(None, seen.at - seen.uncertainty, node, known, seen, lost_seen)
         opened.load_since = max(self._load_since, self._undisturbed_since)
         opened.last_lost_at, opened.leading_since = seen.at, self._leading_since
         self._attribute_to_fault(opened)
@@ -173,17 +181,17 @@ class ElectionMeter:
         if opened.fault is not None and opened.fault.command is None:
             # a command takes effect at some later time, so the leader's last sign of life stays the origin
             opened.origin = opened.fault.at
-        for seen, term in self._advanced:
+        for seen, term in self._term_increases:
             if seen.at >= opened.origin - SLACK_S:
                 self._on_term(seen, term)
 
     def _on_term(self, seen: ElectionStep, term: int) -> None:
-        opened = self._open
+        opened = self._open_election
         if opened is not None and opened.ended is None and opened.term is None and term > (opened.term_before or -1):
             opened.term = seen
 
     def _on_claim(self, seen: ElectionStep, term: int | None) -> None:
-        opened = self._open
+        opened = self._open_election
         if opened is None or opened.ended is not None:
             return
         opened.claim = opened.claim or seen
@@ -192,7 +200,7 @@ class ElectionMeter:
 
     def _on_serving(self, fact: Fact, seen: ElectionStep) -> None:
         self._leading_since, self._term = fact.at, fact.term
-        opened = self._open
+        opened = self._open_election
         if opened is None or opened.ended is not None:
             return
         self._on_claim(seen, fact.term)
@@ -201,10 +209,10 @@ class ElectionMeter:
         self._note_agreement()
 
     def _note_agreement(self) -> None:
-        opened = self._open
-        if opened is None or self._agreed is None or opened.new_leader is None or opened.serving is None:
+        opened = self._open_election
+        if opened is None or self._agreed_leader is None or opened.new_leader is None or opened.serving is None:
             return
-        on, since = self._agreed
+        on, since = self._agreed_leader
         if on != opened.new_leader or since < opened.lost.at:
             return
         if opened.agree is None:
@@ -227,23 +235,23 @@ class ElectionMeter:
         self._undisturbed_since = now if first is None else opened.origin + first
         return (opened.ended,)
 
-    def _recover(self, opened: OpenElection, now: float) -> tuple[Election, ...]:
+    def _measure_recovery(self, opened: OpenElection, now: float) -> tuple[Election, ...]:
         ended = opened.ended
         assert ended is not None
         first = ended.first_write_s
         if first is None or now - (opened.origin + first) > RECOVERY_LIMIT_S + MAX_SPAN_S:
-            self._open = None
+            self._open_election = None
             return ()
         history = self._writes.history
         outage = opened.origin + min(0.0, first - (ended.without_writes_s or 0.0))
         rate = rate_before(history, outage, opened.load_since)
         if rate is None:
-            self._open = None
+            self._open_election = None
             return ()
         at = recovered_at(history, opened.origin + first, rate, now - SETTLE_S)
         if at is None:
             return ()
-        self._open = None
+        self._open_election = None
         seconds = at - opened.origin
         missed = rate * seconds - history.count_between(opened.origin, at)
         return (replace(self._measure(opened), recover90_s=seconds, writes_missed=max(0.0, missed)),)

@@ -61,9 +61,11 @@ class Agreement:
             for name, text in self.lists.compare(members, membership, now).items()
         }
         # Two halves that serve have different lists too, which needs no finding of its own.
-        return self._diverged() | (_split([one for one in responding if one.name in split]) or lists), suspects
+        return self._data_conflicts() | (
+            _split_brain_conflicts([one for one in responding if one.name in split]) or lists
+        ), suspects
 
-    def _diverged(self) -> dict[str, Conflict]:
+    def _data_conflicts(self) -> dict[str, Conflict]:
         pairs = {
             pair: f"revisions {one} and {other} at applied index {index}"
             for pair, (index, one, other) in self._revisions.items()
@@ -80,7 +82,7 @@ class Agreement:
         return dict.fromkeys(odd, (Problem.DATA_DIVERGED, text))
 
 
-def _split(members: Sequence[EndpointReports]) -> dict[str, Conflict]:
+def _split_brain_conflicts(members: Sequence[EndpointReports]) -> dict[str, Conflict]:
     halves: dict[str | None, list[str]] = {}
     for member in members:
         halves.setdefault(member.poll.leader if member.poll else None, []).append(member.name)

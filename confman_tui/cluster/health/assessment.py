@@ -10,7 +10,7 @@ from typing import Final
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Problem, Role, Severity
 from confman_tui.core.quorum import quorum_of
 
-_EXACT_UP_TO: Final = 9
+_MAX_VOTERS_FOR_EXACT_SEARCH: Final = 9
 """In larger clusters a voter with a broken link simply counts as failed: the exact search is exponential."""
 
 
@@ -59,7 +59,7 @@ def spare_failures(members: Sequence[MemberHealth], without: Collection[str] = (
         for peer in (*member.evidence.cut_from, *(() if optimistic else member.evidence.unconfirmed_links))
         if {member.name, peer} <= names
     }
-    if not broken or len(names) > _EXACT_UP_TO:
+    if not broken or len(names) > _MAX_VOTERS_FOR_EXACT_SEARCH:
         return max(-1, len(names.difference(*broken)) - quorum)
     quorums = [set(group) for group in combinations(names, quorum) if not any(link <= set(group) for link in broken)]
 

@@ -16,9 +16,9 @@ class ListComparison:
     def __init__(self) -> None:
         self.pending = False
         """Whether a list is awaited, or a contradiction is not confirmed yet."""
-        self._since: dict[tuple[str, str], float] = {}
+        self._contradicting_since: dict[tuple[str, str], float] = {}
         self._voters: set[str] = set()
-        self._left: set[str] = set()
+        self._departed_voters: set[str] = set()
         """The voters that were seen to leave while a quorum stayed."""
 
     def compare(self, members: Sequence[EndpointReports], membership: Membership, now: float) -> dict[str, str]:
@@ -30,15 +30,17 @@ class ListComparison:
             for one, other in permutations(listing, 2)
             if one.listed.raft_ids and other.listed.raft_ids and (text := self._contradiction(one, other, now))
         }
-        self._since = {pair: self._since.get(pair, now) for pair in found}
-        lasting = {pair: text for pair, (read_at, text) in found.items() if read_at > self._since[pair] + DOUBT_S}
+        self._contradicting_since = {pair: self._contradicting_since.get(pair, now) for pair in found}
+        lasting = {
+            pair: text for pair, (read_at, text) in found.items() if read_at > self._contradicting_since[pair] + DOUBT_S
+        }
         self.pending = not lasting and (bool(found) or any(not member.listed.at for member in listing))
         return {name: lasting[min(lasting)] for pair in lasting for name in pair}
 
     def _track_departures(self, voters: set[str]) -> None:
         if len(gone := self._voters - voters) < quorum_of(len(self._voters)):
-            self._left |= gone
-        self._left -= voters
+            self._departed_voters |= gone
+        self._departed_voters -= voters
         self._voters = voters
 
     def _contradiction(self, one: EndpointReports, other: EndpointReports, now: float) -> str:
@@ -53,7 +55,7 @@ class ListComparison:
                 return f"{one.name} and {other.name} have applied the same log, but list different voters"
             return ""
         # Raft removes one voter at a time. Those dropped all at once could elect a leader of their own.
-        dropped = others - own - self._left
+        dropped = others - own - self._departed_voters
         if other.poll.own_name in dropped and len(dropped) >= quorum_of(len(others)):
             return (
                 f"{one.name} serves in a cluster that has dropped {len(dropped)} of the {len(others)} voters that "

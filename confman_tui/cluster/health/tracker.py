@@ -69,10 +69,10 @@ class HealthTracker:
         self.data_comparison = ""
         self.expiries: Sequence[Expiry] = ()
         self._limits = limits
-        self._checks, self._links = checks, links
+        self._has_checks, self._reports_links = checks, links
         self._reports: defaultdict[str, EndpointReports] = defaultdict(EndpointReports)
         self._alarms: tuple[Alarm, ...] = ()
-        self._behind = BalancedMembers()
+        self._balanced_members = BalancedMembers()
         self._lock = RLock()
 
     def take_poll(self, poll: Poll) -> bool:
@@ -81,7 +81,7 @@ class HealthTracker:
             alarms, served = set(reports.vitals.alarms or ()), reports.check.serves
             reports.take_poll(poll)
             if poll.response is not None:
-                self._behind.add_response(poll.response)
+                self._balanced_members.add_response(poll.response)
             return alarms != set(reports.vitals.alarms or ()) or served != reports.check.serves
 
     def take_scrape(self, scrape: NodeScrape) -> None:
@@ -108,13 +108,13 @@ class HealthTracker:
         with self._lock:
             membership, has_leader = view.membership, view.leader is not None
             up = [self._reports[node.node] for node in view.nodes if node.state not in NO_RESPONSE_STATES]
-            up += self._behind.recent(membership, view.at).values()
+            up += self._balanced_members.recent(membership, view.at).values()
             if up:  # losing sight of the cluster does not clear its alarms
                 self._alarms = tuple({alarm for reports in up for alarm in reports.vitals.alarms or ()})
             ahead = max(up, key=lambda reports: reports.vitals.commit_index or 0, default=EndpointReports())
             commits = (self._reports[view.leader or ""] if view.leader in view.ready else ahead).commits
             served, awaited = self._served_or_pending(view)
-            members = self._members(view, up, commits, served or awaited)
+            members = self._assess_members(view, up, commits, served or awaited)
             hints = {url: reports.metrics_hint for url, reports in self._reports.items() if reports.metrics_hint}
             ready = [self._reports[url] for url in view.ready]
             refused = bool(ready) and all(one.checks_show_nothing for one in ready)
@@ -124,17 +124,17 @@ class HealthTracker:
                 *(finding for member in members for finding in rules.check_limits(member, self._limits)),
                 *rules.check_certificates(self.expiries, view.at),
                 *rules.check_setup(members, membership),
-                *self._behind.findings(membership),
+                *self._balanced_members.findings(membership),
                 *rules.blind_spots(members, membership, hints),
             ]
         health = assess(view.at, members, has_leader=has_leader, may_serve=served or awaited, other_findings=findings)
-        outstanding = self._behind.awaits(members, view.at) or any(
+        outstanding = self._balanced_members.awaits(members, view.at) or any(
             member.endpoint and ((member.works is None and not member.error) or member.evidence.unconfirmed_links)
             for member in members
         )
         # Two leaders are an election that is about to end, or a split brain that the next checks will show.
         leaders = {node.names_leader for node in view.nodes if node.ready}
-        outstanding |= self._checks and len(leaders) > 1 and not health.contradictions
+        outstanding |= self._has_checks and len(leaders) > 1 and not health.contradictions
         outstanding |= self.agreement.lists.pending
         outstanding &= not (refused and all(one.check.at > one.named_since + DOUBT_S for one in ready))
         return replace(
@@ -153,40 +153,40 @@ class HealthTracker:
         since = max(view.changed_at, view.at - STALE_S)
         served = any(one.served_at >= max((since, *one.failed_checks)) for one in reports)
         checked = [self._reports[one.node] for one in view.nodes if one.ready or one.state is NodeState.SILENT]
-        recent = self._checks and view.at - max((since, *(one.failing_since for one in reports))) < DOUBT_S
+        recent = self._has_checks and view.at - max((since, *(one.failing_since for one in reports))) < DOUBT_S
         return served, recent and not served and any(one.check.at < view.changed_at for one in checked)
 
-    def _members(
+    def _assess_members(
         self, view: ClusterView, up: Sequence[EndpointReports], commits: CommitCounter, may_serve: bool
     ) -> list[MemberHealth]:
         for url, name in short_names([node.node for node in view.nodes]).items():
             member, reports = view.membership.member(url), self._reports[url]
-            reports.name = _name(member, view) if member and view.membership.reported else reports.name or name
+            reports.name = _unique_name(member, view) if member and view.membership.reported else reports.name or name
         conflicts, suspects = self.agreement.compare(
             [self._reports[node.node] for node in view.nodes], view.membership, view.at
         )
         members = []
         for node in view.nodes:
             follows_unreachable = may_serve and node.state is NodeState.FOLLOWER_OF_DEAD
-            listed = self._listed(
+            listed = self._assess_listed(
                 replace(node, state=NodeState.FOLLOWER) if follows_unreachable else node, view, commits
             )
             conflict = conflicts.get(listed.name)
             follows = node.state not in NO_RESPONSE_STATES and listed.role is not Role.NOT_READY
             agrees = False if conflict else (follows and listed.name not in suspects) or None
             members.append(replace(listed, evidence=replace(listed.evidence, agrees=agrees, conflict=conflict)))
-        members += [self._unlisted(member, view, up, members) for member in view.membership.unlisted]
+        members += [self._assess_unlisted(member, view, up, members) for member in view.membership.unlisted]
         voters = [member for member in members if member.voter and member.role is not Role.DOWN]
         cut = {frozenset(pair) for pair in self.cut_links()}
         return [self._with_links(one, voters, cut, view.at) if one in voters else one for one in members]
 
-    def _listed(self, node: NodeView, view: ClusterView, commits: CommitCounter) -> MemberHealth:
+    def _assess_listed(self, node: NodeView, view: ClusterView, commits: CommitCounter) -> MemberHealth:
         reports, member = self._reports[node.node], view.membership.member(node.node)
         role, error, responds = self._state(node, view)
         voter, member_id = (member.voter, member.id) if member is not None else (False, "")
         vitals, applied = reports.vitals, reports.vitals.applied_index
         has_status = node.state not in NO_RESPONSE_STATES
-        offered = {"serves": self._checks and role is not Role.LEARNER, "progresses": applied is not None}
+        offered = {"serves": self._has_checks and role is not Role.LEARNER, "progresses": applied is not None}
         evidence = MemberEvidence(
             responds,
             reports.serves(view.at, view.leader_since or -inf) if responds else None,
@@ -216,25 +216,25 @@ class HealthTracker:
         """Return a node's role, what is wrong with its status, and whether it responds."""
         role = _ROLES.get(node.state, Role.NOT_READY)
         if role is Role.NOT_READY:
-            return role, _error(node), True
+            return role, _error_text(node), True
         if role is not Role.DOWN:
             return role, "", role not in (Role.UNKNOWN, Role.REMOVED) or None
         leads, reports = node.node == view.leader, self._reports[node.node]
-        responds = node.state is NodeState.SILENT and self._checks and reports.responds_without_status()
+        responds = node.state is NodeState.SILENT and self._has_checks and reports.responds_without_status()
         if responds is False:
-            return Role.LEADER if leads else role, _error(node), False
+            return Role.LEADER if leads else role, _error_text(node), False
         return (
             Role.LEADER if leads else Role.UNKNOWN,
             "it responds, but its status request hangs" * bool(responds),
             responds,
         )
 
-    def _unlisted(
+    def _assess_unlisted(
         self, member: Member, view: ClusterView, up: Sequence[EndpointReports], listed: Sequence[MemberHealth]
     ) -> MemberHealth:
         """Assess a member that has no endpoint. It is down if no peer is connected to it; an open connection proves
         nothing, since the process may be frozen."""
-        behind = self._behind.recent(view.membership, view.at)
+        behind = self._balanced_members.recent(view.membership, view.at)
         contacts = [
             reports.live_peers
             for reports in up
@@ -243,7 +243,7 @@ class HealthTracker:
         role, error, evidence = Role.UNKNOWN, "", MemberEvidence()
         if member.label == view.leader:
             role = Role.LEADER
-            if self._checks:
+            if self._has_checks:
                 served = any(one.evidence.serves for one in listed) or None
                 evidence = MemberEvidence(
                     serves=served, unobservable=tuple(sign for sign in HEALTH_SIGNALS if sign != "serves")
@@ -252,7 +252,7 @@ class HealthTracker:
             role, error = Role.DOWN, "no contact with its peers"
         elif not member.voter:
             role = Role.LEARNER
-        name, alarms = _name(member, view), self._alarms_of(member) or None
+        name, alarms = _unique_name(member, view), self._alarms_of(member) or None
         known = MemberHealth(name, None, role, member.voter, member.id, alarms=alarms, error=error, evidence=evidence)
         return with_response(known, behind[member]) if member in behind else known
 
@@ -260,7 +260,7 @@ class HealthTracker:
         """Return whether the member behind these metrics is known. It omits itself from its list of peers."""
         if (
             reports.poll is None
-            or reports.poll.node not in self._behind.endpoints
+            or reports.poll.node not in self._balanced_members.endpoints
             or reports.metrics.live_peers is None
         ):
             return True
@@ -284,7 +284,7 @@ class HealthTracker:
                 links[peer.name] = False
             elif not missed_s and any(reaches for reaches, _ in said):
                 links[peer.name] = True
-            elif self._links and said and any(not one.scraped or one.peers_since < inf for _, one in ends):
+            elif self._reports_links and said and any(not one.scraped or one.peers_since < inf for _, one in ends):
                 awaited += [peer.name] * (False not in (member.works, peer.works) and not (member.error or peer.error))
         cut_from = tuple(name for name, is_up in links.items() if not is_up)
         connected = False if cut_from else len(links) == len(voters) - 1 or None
@@ -295,13 +295,13 @@ class HealthTracker:
         return tuple(sorted(alarm.name for alarm in self._alarms if member and alarm.raft_id == member.raft_id))
 
 
-def _name(member: Member, view: ClusterView) -> str:
+def _unique_name(member: Member, view: ClusterView) -> str:
     """Return a unique name for the member, since etcd allows duplicates."""
     shared = sum(other.name == member.name for other in view.membership.members) > 1
     return f"{member.name}-{member.id[:6]}" if shared else member.name
 
 
-def _error(node: NodeView) -> str:
+def _error_text(node: NodeView) -> str:
     if node.state is NodeState.NOT_READY:
         return line(node.detail) or ("it has no vote" if node.names_leader else "it knows no leader")
     return line(node.detail or STATE_TEXT[node.state], 200)

@@ -53,13 +53,13 @@ def _health_metrics(health: ClusterHealth) -> Iterator[Metric]:
 
 class _WatchCollector(Collector):
     def __init__(self, watched: WatchSummary, request_count: Callable[[], int], clock: Clock) -> None:
-        self._watched, self._request_count, self._clock = watched, request_count, clock
+        self._summary, self._request_count, self._clock = watched, request_count, clock
         self._lock = Lock()
         self._causes: dict[float, ElectionCause] = {}
         self._without_leader_s = 0.0
 
     def collect(self) -> Iterator[Metric]:
-        watched, view = self._watched, self._watched.view
+        watched, view = self._summary, self._summary.view
         up = GaugeMetricFamily(f"{_PREFIX}_node_up", "Whether the node responds", labels=["node"])
         leads = GaugeMetricFamily(f"{_PREFIX}_node_leads", "Whether the node is the leader", labels=["node"])
         for node, responds in watched.responding_by_node().items():
@@ -76,8 +76,8 @@ class _WatchCollector(Collector):
     def _counters(self) -> Iterator[Metric]:
         """Yield counters that never decrease, even on later evidence: Prometheus would take that for a restart."""
         with self._lock:
-            self._causes = self._watched.causes | self._causes
-            self._without_leader_s = max(self._without_leader_s, self._watched.total_leaderless_s(self._clock()))
+            self._causes = self._summary.causes | self._causes
+            self._without_leader_s = max(self._without_leader_s, self._summary.total_leaderless_s(self._clock()))
             counts, without = Counter(self._causes.values()), self._without_leader_s
         elections = CounterMetricFamily(f"{_PREFIX}_elections", "Elections since the watch began", labels=["cause"])
         for cause in ElectionCause:

@@ -67,11 +67,11 @@ class MessageDecoder:
 
     def __init__(self, kind: Any) -> None:
         self._decode = msgspec.json.Decoder(kind).decode
-        self._rest = b""
+        self._incomplete_line = b""
 
     def feed(self, data: bytes) -> Iterator[Any]:
         """Yield the messages that ``data`` completes. Invalid lines are logged and skipped."""
-        *lines, self._rest = (self._rest + data).split(b"\n")
+        *lines, self._incomplete_line = (self._incomplete_line + data).split(b"\n")
         for line in lines:
             try:
                 message = self._decode(line)

@@ -22,7 +22,7 @@ from confman_tui.demo.storage.disk import DamagedError
 _PREFIX = "confman-demo-"
 _OWNER_PID = re.compile(rf"{_PREFIX}(\d+)-")
 _LAYOUT_FILE = "cluster.json"
-_FORMAT = 2
+_FOLDER_FORMAT_VERSION = 2
 _MAX_LAYOUT_BYTES = 64 * 1024
 
 
@@ -131,13 +131,13 @@ def _open_lock(path: Path) -> int:
 def _check_layout(path: Path, nodes: Sequence[Path], system: str) -> None:
     layout = path / _LAYOUT_FILE
     if not layout.exists() and not layout.is_symlink():
-        _write_layout(layout, _Layout(_FORMAT, len(nodes), system))
+        _write_layout(layout, _Layout(_FOLDER_FORMAT_VERSION, len(nodes), system))
         return
     try:
         found = msgspec.json.decode(disk.read_regular_file(layout, _MAX_LAYOUT_BYTES), type=_Layout)
     except (msgspec.DecodeError, RecursionError, UnicodeDecodeError, DamagedError) as error:
         raise UsageError(f"--demo-data {path} has an unreadable cluster.json ({error}); name another folder.") from None
-    if found.format > _FORMAT:
+    if found.format > _FOLDER_FORMAT_VERSION:
         raise UsageError(
             f"--demo-data {path} was made by a newer version of this program, whose files this one does not read; "
             "use that version, or name another folder."
@@ -152,7 +152,7 @@ def _check_layout(path: Path, nodes: Sequence[Path], system: str) -> None:
             f"--demo-data {path} was made for {found.nodes} node{'s' * (found.nodes != 1)}, not {len(nodes)}; "
             f"use --demo-nodes {found.nodes} or name another folder."
         )
-    if found.format < _FORMAT:
+    if found.format < _FOLDER_FORMAT_VERSION:
         _upgrade(path, nodes)
     upgrade.finish(nodes)
 
@@ -174,7 +174,7 @@ def _write_layout(layout: Path, content: _Layout, *, fsync: bool = False) -> Non
 def _upgrade(path: Path, nodes: Sequence[Path]) -> None:
     try:
         upgrade.prepare(nodes)
-        _write_layout(path / _LAYOUT_FILE, _Layout(_FORMAT, len(nodes)), fsync=True)
+        _write_layout(path / _LAYOUT_FILE, _Layout(_FOLDER_FORMAT_VERSION, len(nodes)), fsync=True)
     except DamagedError as error:
         raise UsageError(
             f"--demo-data {path} was made by an earlier version, and can't be upgraded: {error}. Nothing was changed; "

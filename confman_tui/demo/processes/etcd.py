@@ -61,7 +61,7 @@ class EtcdCluster(ProcessCluster):
         self._program = str(Path(found).absolute())
         self._heartbeat_ms = heartbeat_ms or election_timeout_ms[0] // HEARTBEATS_PER_ELECTION_TIMEOUT
         self._rtt_ms = rtt_ms
-        self._relayed = nodes > 1 and (relay or rtt_ms > 0)
+        self._uses_relay = nodes > 1 and (relay or rtt_ms > 0)
         self._links: EtcdLinks | None = None
         self._relay_end_reported = False
 
@@ -69,7 +69,7 @@ class EtcdCluster(ProcessCluster):
         try:
             if self._links is None:
                 self._links = EtcdLinks(folder.path, [path.name for path in folder.nodes], self._rtt_ms / 1000)
-                if self._relayed:
+                if self._uses_relay:
                     self._links.start_relay()
             self._links.heal(node.name)
         except FaultRefusedError as error:

@@ -27,9 +27,9 @@ class EtcdLinks:
     def __init__(self, folder: Path, members: Sequence[str], rtt_s: float) -> None:
         self._folder = folder
         self._members = members
-        self._one_way_s = rtt_s / 2
-        self._slowed: dict[str, float] = {}
-        self._cut: set[tuple[str, str]] = set()
+        self._base_delay_s = rtt_s / 2
+        self._extra_delay_s: dict[str, float] = {}
+        self._cut_pairs: set[tuple[str, str]] = set()
         self.relay: ChildProcess | None = None
         """The process that delays or blocks the members' traffic; None if they connect directly."""
 
@@ -51,16 +51,16 @@ class EtcdLinks:
                 link.symlink_to(relayed if self.relay is not None else f"../{peer}/{peer}:0")
 
     def cut(self, member: str, peers: Iterable[str]) -> None:
-        self._cut.update((member, peer) for peer in peers)
+        self._cut_pairs.update((member, peer) for peer in peers)
         self._update_relay()
 
     def slow(self, member: str, seconds: float) -> None:
-        self._slowed[member] = seconds
+        self._extra_delay_s[member] = seconds
         self._update_relay()
 
     def heal(self, member: str) -> None:
-        self._slowed.pop(member, None)
-        self._cut = {pair for pair in self._cut if pair[0] != member}
+        self._extra_delay_s.pop(member, None)
+        self._cut_pairs = {pair for pair in self._cut_pairs if pair[0] != member}
         if self.relay is not None:
             self._update_relay()
 
@@ -75,9 +75,9 @@ class EtcdLinks:
     def _update_relay(self) -> None:
         if self.relay is None or self.relay.stdout is None:
             raise FaultRefusedError("this demo cluster was started without the relay that link faults on etcd need")
-        delays = {member: self._one_way_s + self._slowed.get(member, 0.0) for member in self._members}
+        delays = {member: self._base_delay_s + self._extra_delay_s.get(member, 0.0) for member in self._members}
         try:
-            self.relay.send(Network(delays, frozenset(self._cut)))
+            self.relay.send(Network(delays, frozenset(self._cut_pairs)))
             receive(self.relay.stdout.fileno(), bool, _RELAY_TIMEOUT_S)
         except (OSError, EOFError):
             raise FaultRefusedError(f"the demo cluster's relay has failed: {self.relay.exit_text()}") from None

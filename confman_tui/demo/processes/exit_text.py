@@ -14,7 +14,7 @@ from confman_tui.demo.storage import disk
 from confman_tui.demo.storage.disk import DamagedError
 
 LOG_FILE = "node.log"
-_PREFIX = re.compile(r"^[\d-]+ [\d:,.]+ [A-Z]+ (\| )?[\w./]+: ")
+_LOG_LINE_PREFIX = re.compile(r"^[\d-]+ [\d:,.]+ [A-Z]+ (\| )?[\w./]+: ")
 _TRACEBACK_PREFIXES = ("\t", "goroutine ", "go.", "github.com/", "created by ", "panic: ", "main.", "runtime.")
 """Each non-empty line of the traceback after etcd's last message starts with one of these."""
 _LOG_TAIL_BYTES = 64 * 1024
@@ -39,7 +39,7 @@ def _log_message(line: str) -> str:
     with contextlib.suppress(ValueError, KeyError, TypeError):
         logged = json.loads(line)
         return ": ".join(str(logged[name]) for name in ("msg", "error") if name in logged)
-    return _PREFIX.sub("", line)
+    return _LOG_LINE_PREFIX.sub("", line)
 
 
 def short_exit_reason(code: int) -> str:

@@ -55,7 +55,7 @@ class _Side(asyncio.Protocol):
         self._buffer_bytes = 0
         self._timer: asyncio.TimerHandle | None = None
         self._delay_s = 0.0
-        self._cut = self._congested = self._paused = False
+        self._cut = self._congested = self._reading_paused = False
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
@@ -112,9 +112,9 @@ class _Side(asyncio.Protocol):
                 target.write(data)
             else:
                 self.close()
-        if self._transport is not None and self._paused != (self._buffer_bytes > MAX_BUFFERED_BYTES):
-            self._paused = not self._paused
-            (self._transport.pause_reading if self._paused else self._transport.resume_reading)()
+        if self._transport is not None and self._reading_paused != (self._buffer_bytes > MAX_BUFFERED_BYTES):
+            self._reading_paused = not self._reading_paused
+            (self._transport.pause_reading if self._reading_paused else self._transport.resume_reading)()
 
     def close(self) -> None:
         """Close the connections with both members, and drop the buffered data."""
@@ -135,7 +135,7 @@ class Relay:
         """Both sides of every relayed connection that is open."""
         self._servers: list[asyncio.Server] = []
         """Kept only as references, because uvloop closes a Unix server that nothing refers to."""
-        self._dialing: set[asyncio.Task[None]] = set()
+        self._connect_tasks: set[asyncio.Task[None]] = set()
 
     async def listen(self, members: Sequence[str]) -> None:
         for pair in itertools.permutations(members, 2):
@@ -152,8 +152,8 @@ class Relay:
         near.other, far.other = far, near
         self.ends.update((near, far))
         task = asyncio.get_running_loop().create_task(self._dial(far, f"../{callee}/{callee}:0"))
-        self._dialing.add(task)
-        task.add_done_callback(self._dialing.discard)
+        self._connect_tasks.add(task)
+        task.add_done_callback(self._connect_tasks.discard)
         return near
 
     async def _dial(self, far: _Side, path: str) -> None:

@@ -32,19 +32,19 @@ class HeartbeatRounds:
     def __init__(self, metrics: RaftMetrics, nodes: int) -> None:
         self._metrics = metrics
         self._responses_for_quorum = nodes // 2
-        self._number = 0
+        self._current_round_number = 0
         self._rounds: dict[int, _Round] = {}
 
     def stamp_outgoing(self, node: Node, message: Message) -> Message:
         """Record when the leader sends a message, and return the message with its round's number."""
-        current = self._rounds.get(self._number)
+        current = self._rounds.get(self._current_round_number)
         if current is None or node.id in current.sent_at:
-            self._number += 1
-            current = self._rounds[self._number] = _Round(clock())
+            self._current_round_number += 1
+            current = self._rounds[self._current_round_number] = _Round(clock())
             if len(self._rounds) > MAX_PENDING_ROUNDS:
                 del self._rounds[next(iter(self._rounds))]
         current.sent_at[node.id] = clock()
-        return {**message, ROUND_FIELD: self._number}
+        return {**message, ROUND_FIELD: self._current_round_number}
 
     def record_response(self, node: Node, message: Message) -> None:
         heartbeat_round = self._rounds.get(message.get(ROUND_FIELD, 0))

@@ -26,25 +26,25 @@ class Impairment:
     def __init__(self, one_way_s: float = 0.0) -> None:
         """``one_way_s`` is the base delay of all messages, which `heal` does not remove."""
         self._one_way_s = one_way_s
-        self._mute = False
-        self._deaf = False
+        self._drops_outgoing = False
+        self._drops_incoming = False
         self._delay_s = 0.0
-        self._loss = 0.0
+        self._loss_probability = 0.0
         self._delayed: deque[tuple[float, Send, Message]] = deque()
         """Due time, send function and message, in order."""
         self._timer: asyncio.TimerHandle | None = None
 
     def add(self, command: Impair) -> None:
-        self._mute = self._mute or command.mute
-        self._deaf = self._deaf or command.deaf
+        self._drops_outgoing = self._drops_outgoing or command.mute
+        self._drops_incoming = self._drops_incoming or command.deaf
         self._delay_s = command.delay_s or self._delay_s
-        self._loss = command.loss or self._loss
+        self._loss_probability = command.loss or self._loss_probability
 
     def heal(self) -> None:
         """End all impairments, and send the delayed messages in order, as soon as the base delay allows."""
-        self._mute = self._deaf = False
+        self._drops_outgoing = self._drops_incoming = False
         self._delayed = deque((due - self._delay_s, send, message) for due, send, message in self._delayed)
-        self._delay_s = self._loss = 0.0
+        self._delay_s = self._loss_probability = 0.0
         if self._delayed:
             self._send_due()
 
@@ -58,7 +58,7 @@ class Impairment:
         return len(self._delayed) >= MAX_DELAYED_MESSAGES
 
     def send(self, send: Send, message: Message) -> None:
-        if self._mute:
+        if self._drops_outgoing:
             return
         if not (self._one_way_s or self._delay_s or self._delayed):
             send(message)
@@ -87,6 +87,6 @@ class Impairment:
     def loses_incoming(self, message: Message) -> bool:
         """Decide whether to drop a peer's message. Random loss never drops parts of a snapshot, because PySyncObj
         concatenates them without checking for gaps."""
-        if self._deaf:
+        if self._drops_incoming:
             return True
-        return self._loss > 0 and "serialized" not in message and random.random() < self._loss
+        return self._loss_probability > 0 and "serialized" not in message and random.random() < self._loss_probability

@@ -27,7 +27,7 @@ SOCKET_NAME = "raft.sock"
 RECONNECT_INTERVAL_S = 0.1
 MAX_QUEUED_BYTES = 4 * 1024 * 1024
 """Beyond this, log entries for a node that doesn't read are dropped; the node requests them later."""
-_FRAME = struct.Struct("<Q")
+_LENGTH_PREFIX = struct.Struct("<Q")
 
 
 class _FramedConnection(asyncio.Protocol):
@@ -49,13 +49,13 @@ class _FramedConnection(asyncio.Protocol):
         buffer = self._buffer
         buffer += data
         at = 0
-        while len(buffer) - at >= _FRAME.size:
-            (size,) = _FRAME.unpack_from(buffer, at)
-            end = at + _FRAME.size + size
+        while len(buffer) - at >= _LENGTH_PREFIX.size:
+            (size,) = _LENGTH_PREFIX.unpack_from(buffer, at)
+            end = at + _LENGTH_PREFIX.size + size
             if end > len(buffer):
                 break
             # a view, to avoid copying a message with large values
-            with memoryview(buffer) as view, view[at + _FRAME.size : end] as part:
+            with memoryview(buffer) as view, view[at + _LENGTH_PREFIX.size : end] as part:
                 message = plain_loads(part)
             at = end
             self._on_message(self, message)
@@ -68,7 +68,7 @@ class _FramedConnection(asyncio.Protocol):
     def send(self, message: Any) -> None:
         if self.transport is not None and not self.transport.is_closing():
             data = pickle.dumps(message, protocol=5)
-            self.transport.write(_FRAME.pack(len(data)))
+            self.transport.write(_LENGTH_PREFIX.pack(len(data)))
             self.transport.write(data)
 
     @property
@@ -95,13 +95,13 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self.before_sending: Callable[[Node, Message], Message] = lambda _node, message: message
         self.on_link_lost: Callable[[Node], None] = lambda _node: None
         """Called when an outgoing link closes; messages in transit may have been lost."""
-        self._silent_after = silent_after_s
+        self._silence_timeout_s = silent_after_s
         self._outgoing: dict[str, _FramedConnection] = {}
         """Links that the peer has accepted."""
         self._incoming: set[_FramedConnection] = set()
         self._connected: set[str] = set()
-        self._last_message: dict[str, float] = {}
-        self._wake: dict[str, asyncio.Event] = {}
+        self._last_message_at: dict[str, float] = {}
+        self._reconnect_events: dict[str, asyncio.Event] = {}
         self._tasks: list[asyncio.Task[None]] = []
         self._server: asyncio.AbstractServer | None = None
         self._blocked_peers: set[str] = set()
@@ -115,7 +115,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         Path(SOCKET_NAME).unlink(missing_ok=True)  # noqa: ASYNC240  # once, before anything is served
         self._server = await self._loop.create_unix_server(self._accept, SOCKET_NAME)
         for name in self.peers:
-            self._wake[name] = asyncio.Event()
+            self._reconnect_events[name] = asyncio.Event()
             self._tasks.append(self._loop.create_task(self._keep_connected(name)))
 
     def destroy(self) -> None:
@@ -145,7 +145,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
     def heal(self) -> None:
         self._blocked_peers.clear()
         self.impairment.heal()
-        for event in self._wake.values():
+        for event in self._reconnect_events.values():
             event.set()
 
     # -- outgoing
@@ -153,7 +153,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
     async def _keep_connected(self, name: str) -> None:
         assert self._loop is not None
         loop = self._loop
-        node, wake = self.peers[name], self._wake[name]
+        node, wake = self.peers[name], self._reconnect_events[name]
         path = f"../{name}/{SOCKET_NAME}"
         while True:
             if name not in self._blocked_peers:
@@ -181,7 +181,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
             await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
             if welcomed.is_set() and not lost.is_set() and name not in self._blocked_peers:
                 self._outgoing[name] = frames
-                self._last_message[name] = self._loop.time()
+                self._last_message_at[name] = self._loop.time()
                 self._set_connected(name, True)
                 await lost.wait()
         finally:
@@ -210,13 +210,13 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
                 link.abort()
                 return
             link.send("welcome")
-            self._wake[link.peer.id].set()  # the node is there: don't wait for the next attempt
+            self._reconnect_events[link.peer.id].set()  # the node is there: don't wait for the next attempt
             return
         name = link.peer.id
         assert self._loop is not None
         if name in self._blocked_peers or self.impairment.loses_incoming(message):
             return
-        self._last_message[name] = self._loop.time()
+        self._last_message_at[name] = self._loop.time()
         if name in self._outgoing:
             self._set_connected(name, True)
         if message["type"] == "ping":
@@ -253,8 +253,8 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         now = self._loop.time()
         for name in tuple(self._connected):
             if restart_wait:
-                self._last_message[name] = now
-            elif now - self._last_message[name] > self._silent_after:
+                self._last_message_at[name] = now
+            elif now - self._last_message_at[name] > self._silence_timeout_s:
                 self._set_connected(name, False)
 
     # -- sending

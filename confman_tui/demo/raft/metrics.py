@@ -10,9 +10,9 @@ from typing import Final
 
 from confman_tui.systems import confman_metrics as names
 
-_SERVER: Final = "DotNext.Net.Cluster.Consensus.Raft.Server"
-_CLIENT: Final = "DotNext.Net.Cluster.Consensus.Raft.Client"
-_LOG: Final = "DotNext.IO.WriteAheadLog"
+_SERVER_SCOPE: Final = "DotNext.Net.Cluster.Consensus.Raft.Server"
+_CLIENT_SCOPE: Final = "DotNext.Net.Cluster.Consensus.Raft.Client"
+_WAL_SCOPE: Final = "DotNext.IO.WriteAheadLog"
 _HELP: Final = {
     names.TO_CANDIDATE: "Number of Transitions to Candidate State",
     names.TO_LEADER: "Number of Transitions of Leader State",
@@ -73,27 +73,29 @@ class RaftMetrics:
     def prometheus_text(self, name: str, addresses: Mapping[str, str], commits: int = 0) -> str:
         """Render all metrics. ``name`` is this node's Raft name; ``addresses`` maps Raft names to base URLs."""
         server = f'dotnext_raft_server_address="{addresses[name]}/"'
-        raft, log = f'otel_scope_name="{_SERVER}",{server}', f'otel_scope_name="{_LOG}"'
+        raft, log = f'otel_scope_name="{_SERVER_SCOPE}",{server}', f'otel_scope_name="{_WAL_SCOPE}"'
         lines = [
             "# TYPE target_info gauge",
             "# HELP target_info Target metadata",
             'target_info{service_name="confman-tui demo"} 1',
         ]
         for family, histogram in sorted(self._histograms.items()):
-            lines += _family(family, "histogram", histogram.lines(family, raft if family == names.HEARTBEATS else log))
+            lines += _metric_family_lines(
+                family, "histogram", histogram.lines(family, raft if family == names.HEARTBEATS else log)
+            )
         if commits:
-            lines += _family(names.COMMITS, "counter", [f"{names.COMMITS}{{{log}}} {commits}"])
+            lines += _metric_family_lines(names.COMMITS, "counter", [f"{names.COMMITS}{{{log}}} {commits}"])
         if self._responses:
-            lines += _family(names.RESPONSES, "histogram", self._response_lines(addresses))
+            lines += _metric_family_lines(names.RESPONSES, "histogram", self._response_lines(addresses))
         for family, count in sorted(self._transitions.items()):
-            lines += _family(family, "counter", [f"{family}{{{raft}}} {count}"])
+            lines += _metric_family_lines(family, "counter", [f"{family}{{{raft}}} {count}"])
         return "\n".join([*lines, ""])
 
     def _response_lines(self, addresses: Mapping[str, str]) -> Iterator[str]:
         for (message, node), histogram in self._responses.items():
-            labels = f'otel_scope_name="{_CLIENT}",{names.PEER}="{addresses[node]}/",{names.MESSAGE}="{message}"'
+            labels = f'otel_scope_name="{_CLIENT_SCOPE}",{names.PEER}="{addresses[node]}/",{names.MESSAGE}="{message}"'
             yield from histogram.lines(names.RESPONSES, labels)
 
 
-def _family(name: str, kind: str, lines: Iterable[str]) -> list[str]:
+def _metric_family_lines(name: str, kind: str, lines: Iterable[str]) -> list[str]:
     return [f"# TYPE {name} {kind}", f"# HELP {name} {_HELP[name]}", *lines]

@@ -47,7 +47,7 @@ wrongly."""
 COMPACT_AT_JOURNAL_BYTES = 64 * 1024 * 1024
 """The journal is held in memory, so it is compacted once it exceeds both this size and half the total size of the
 stored values."""
-STALL_S = 0.5
+STALL_THRESHOLD_S = 0.5
 """A node that didn't run for this long was paused or had no CPU, so its timers say nothing about the others."""
 
 
@@ -65,17 +65,19 @@ class RaftNode:
         self._links = Links(settings.name, settings.peers, silent_after_s=high, rtt_s=settings.rtt_ms / 1000)
         self._links.on_message = self._on_message
         self._links.before_sending = self._prepare_outgoing
-        self._heartbeat = settings.heartbeat_ms / 1000 if settings.heartbeat_ms else min(DEFAULT_HEARTBEAT_S, low / 5)
+        self._heartbeat_interval_s = (
+            settings.heartbeat_ms / 1000 if settings.heartbeat_ms else min(DEFAULT_HEARTBEAT_S, low / 5)
+        )
         self._ping_every = min(0.5, low / 2)
         self._metrics = metrics = RaftMetrics()
-        self._rounds = HeartbeatRounds(metrics, 1 + len(settings.peers))
+        self._heartbeat_rounds = HeartbeatRounds(metrics, 1 + len(settings.peers))
         self._round_to_echo = 0
         """The number of the heartbeat round in the leader's current message, to be sent back in the response."""
         self._writes = PendingWrites()
-        self._heap = HeapTrimmer()
+        self._heap_trimmer = HeapTrimmer()
         self._reads = ReadBarrier(settings.name, self, self._links)
         self._timer: asyncio.TimerHandle | None = None
-        self._tick_soon = False
+        self._tick_scheduled = False
         self._last_tick = clock()
         self._next_ping = 0.0
         self._first_election = settings.first_election
@@ -91,7 +93,7 @@ class RaftNode:
             list(self._links.peers.values()),
             SyncObjConf(
                 autoTick=False,
-                appendEntriesPeriod=self._heartbeat,
+                appendEntriesPeriod=self._heartbeat_interval_s,
                 raftMinTimeout=low,
                 raftMaxTimeout=high,
                 connectionTimeout=high,
@@ -267,7 +269,7 @@ class RaftNode:
 
     def _prepare_outgoing(self, node: Node, message: Message) -> Message:
         if message["type"] == "append_entries" and "prevLogIdx" in message:
-            return self._rounds.stamp_outgoing(node, message)
+            return self._heartbeat_rounds.stamp_outgoing(node, message)
         if message["type"] == "next_node_idx":
             # The leader relies on this response.
             self._journal.sync()
@@ -279,7 +281,7 @@ class RaftNode:
         # A response to entries of an earlier term must not count; PySyncObj's own responses carry no term.
         if message["term"] != self._core.raftCurrentTerm or not self._internals.is_leader:
             return
-        self._rounds.record_response(node, message)
+        self._heartbeat_rounds.record_response(node, message)
         sent = self._internals.next_index.get(node, 0)
         self._links.deliver(node, message)
         if not message["reset"]:
@@ -290,9 +292,9 @@ class RaftNode:
 
     def wake(self) -> None:
         """Schedule a tick for the event loop's next iteration."""
-        if not self._tick_soon and not self._closed:
+        if not self._tick_scheduled and not self._closed:
             assert self._loop is not None
-            self._tick_soon = True
+            self._tick_scheduled = True
             self._loop.call_soon(self._tick)
 
     def _tick(self) -> None:
@@ -307,12 +309,12 @@ class RaftNode:
             self._exit_on_disk_error()
         except Exception:
             log.exception("a tick failed")
-        self._tick_soon = False
+        self._tick_scheduled = False
         self._timer = self._loop.call_later(self._seconds_to_next_tick(), self._tick)
 
     def _run_tick(self) -> None:
         now = clock()
-        stalled = now - self._last_tick > STALL_S
+        stalled = now - self._last_tick > STALL_THRESHOLD_S
         self._last_tick = now
         if stalled and not self.leads and not self._pre_vote.in_progress:
             # There are unread messages: first take what the leader has sent in the meantime.
@@ -328,7 +330,7 @@ class RaftNode:
         if not self.leads:
             self._pre_vote.before_tick(now)
         self._core.conf.logCompactionMinEntries = self._entries_before_compaction()
-        self._heap.tick(self._internals.log.size + self._store.characters, now)
+        self._heap_trimmer.tick(self._internals.log.size + self._store.characters, now)
         sent_at = self._internals.next_heartbeat
         # A leader counts itself for every entry in its log, so they must be stored first. Those of the last tick are
         # already in transit to the others.
@@ -367,7 +369,7 @@ class RaftNode:
 
     def _seconds_to_next_tick(self) -> float:
         now = clock()
-        due = [min(self._heartbeat, DEFAULT_HEARTBEAT_S), self._next_ping - now]
+        due = [min(self._heartbeat_interval_s, DEFAULT_HEARTBEAT_S), self._next_ping - now]
         if self._internals.is_leader:
             due.append(self._internals.next_heartbeat - now)
             if self._replicator.commit_notice_at is not None:

@@ -27,15 +27,15 @@ class PreVote:
     ) -> None:
         self._internals = internals
         self._links = links
-        self._shortest, self._longest = election_timeout_s
+        self._min_election_timeout_s, self._max_election_timeout_s = election_timeout_s
         self._retry_interval_s = RETRY_INTERVAL_S + rtt_s
         """Includes the round trip, because a new round discards the responses that are still in transit."""
-        self._leader_sent_at = float("-inf")
+        self._last_leader_message_at = float("-inf")
         self._postponed_deadline: float | None = None
         """The deadline that was set to postpone an election; None until the election timeout has passed."""
         self._round = 0
         self._next_round_at = 0.0
-        self._granted: set[str] = set()
+        self._granting_peers: set[str] = set()
         self._round_started_at = 0.0
         self._pending: set[str] = set()
         """Peers that have not granted the current round's request."""
@@ -48,7 +48,7 @@ class PreVote:
         return self._postponed_deadline is not None and self._postponed_deadline == self._internals.election_deadline
 
     def on_leader_message(self, now: float) -> None:
-        self._leader_sent_at = now
+        self._last_leader_message_at = now
 
     def before_tick(self, now: float) -> None:
         """Decide whether this tick may start an election. Not to be called on a leader."""
@@ -60,16 +60,16 @@ class PreVote:
             self._next_round_at = now
             self._pending.clear()
             # Peers that granted an earlier round may have a leader by now.
-            self._granted.clear()
-        if 1 + len(self._granted) > (1 + len(self._links.peers)) / 2:
-            self._granted.clear()
+            self._granting_peers.clear()
+        if 1 + len(self._granting_peers) > (1 + len(self._links.peers)) / 2:
+            self._granting_peers.clear()
             self._postponed_deadline = None
             self._internals.election_deadline = now - 1.0
             return
         if now >= self._next_round_at:
             self._next_round_at = now + self._retry_interval_s
             self._request_pre_votes(now)
-        self._postponed_deadline = self._internals.election_deadline = now + self._longest
+        self._postponed_deadline = self._internals.election_deadline = now + self._max_election_timeout_s
 
     def next_tick(self) -> float:
         return self._next_round_at if self.in_progress else self._internals.election_deadline
@@ -78,7 +78,7 @@ class PreVote:
         for name in self._pending:
             self.on_response_time(name, now - self._round_started_at)
         self._round += 1
-        self._granted.clear()
+        self._granting_peers.clear()
         self._pending.clear()
         self._round_started_at = now
         _, index, term = self._internals.log[-1]
@@ -89,7 +89,7 @@ class PreVote:
     def on_request(self, node: Node, message: Message, now: float, *, leads: bool) -> None:
         """Grant a peer's pre-vote if the leader is silent here too and the peer's log is at least as complete."""
         _, index, term = self._internals.log[-1]
-        silent = not leads and now - self._leader_sent_at >= self._shortest
+        silent = not leads and now - self._last_leader_message_at >= self._min_election_timeout_s
         if silent and (message["term"], message["index"]) >= (term, index):
             self._links.send(node, {"type": "pre_vote_granted", "round": message["round"]})
 
@@ -98,4 +98,4 @@ class PreVote:
             self._pending.discard(node.id)
             self.on_response_time(node.id, clock() - self._round_started_at)
         if message["round"] == self._round and self.in_progress:
-            self._granted.add(node.id)
+            self._granting_peers.add(node.id)

@@ -75,8 +75,8 @@ class Resource:
 
     def __init__(self, *, open_to_all: bool = False, **handlers: Handler) -> None:
         self._handlers = handlers
-        self._allowed = ", ".join(sorted(handlers)).encode()
-        self._open = open_to_all
+        self._allow_header = ", ".join(sorted(handlers)).encode()
+        self._open_to_all = open_to_all
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         response = await self._dispatch(scope, receive)
@@ -86,9 +86,9 @@ class Resource:
         method = scope["method"]
         handler = self._handlers.get(method)
         if handler is None:
-            return responses.method_not_allowed(self._allowed, head=method == "HEAD")
+            return responses.method_not_allowed(self._allow_header, head=method == "HEAD")
         request = AsgiRequest(scope, receive)
-        if not self._open:
+        if not self._open_to_all:
             who = _authenticate(request.header(b"x-api-key"))
             if who is None:
                 return responses.empty(401)

@@ -53,15 +53,15 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         self._fd = disk.open_regular_file(self._path, os.O_RDWR | os.O_APPEND)
         contents = journal_file.read(disk.read_regular_file(self._path), self._path)
         self._entries = contents.entries
-        self._ends = contents.ends
-        self._largest = max((len(command) for command, _, _ in self._entries), default=0)
+        self._record_end_offsets = contents.ends
+        self._largest_command_bytes = max((len(command) for command, _, _ in self._entries), default=0)
         if contents.torn_tail:
             log.warning("%s: cut off %s", self._path.absolute(), contents.torn_tail)
             os.ftruncate(self._fd, self.size)
-        self._mark = EndMark(self._path, self._fd)
+        self._end_mark = EndMark(self._path, self._fd)
         self._unsynced = fsync
         self.sync()
-        self._mark.set(self.size)
+        self._end_mark.set(self.size)
 
     def _create_file(self) -> None:
         fresh = self._path.with_suffix(".new")
@@ -85,13 +85,13 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         entry = (command, idx, term)
         data = encode_record(entry)
         disk.write_all(self._fd, data)
-        end = (self._ends[-1] if self._ends else HEAD_BYTES) + len(data)
-        self._ends.append(end)
+        end = (self._record_end_offsets[-1] if self._record_end_offsets else HEAD_BYTES) + len(data)
+        self._record_end_offsets.append(end)
         if self._fsync:
             self._unsynced = True
         else:
-            self._mark.set(end)
-        if len(command) > self._largest:
+            self._end_mark.set(end)
+        if len(command) > self._largest_command_bytes:
             self._note_largest(len(command))
         self._entries.append(entry)
 
@@ -102,7 +102,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
             disk.sync_file(self._fd)
             self.on_synced(perf_counter() - began)
             self._unsynced = False
-            self._mark.set(self.size)
+            self._end_mark.set(self.size)
 
     @property
     def unsynced(self) -> bool:
@@ -111,28 +111,30 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
     @property
     def size(self) -> int:
         """The file's size in bytes."""
-        return self._ends[-1] if self._ends else HEAD_BYTES
+        return self._record_end_offsets[-1] if self._record_end_offsets else HEAD_BYTES
 
     @property
     def largest_command_bytes(self) -> int:
-        return self._largest
+        return self._largest_command_bytes
 
     def _note_largest(self, size: int) -> None:
-        self._largest = size
+        self._largest_command_bytes = size
         self.on_largest_command(size)
 
     def clear(self) -> None:
         self._truncate(HEAD_BYTES, 1)
         self._entries.clear()
-        self._ends.clear()
+        self._record_end_offsets.clear()
 
     def deleteEntriesFrom(self, entryFrom: int) -> None:
         if entryFrom >= len(self._entries):
             return
         first = self._entries[0][1]
-        self._truncate(self._ends[entryFrom - 1] if entryFrom else HEAD_BYTES, max(1, first + entryFrom - 1))
+        self._truncate(
+            self._record_end_offsets[entryFrom - 1] if entryFrom else HEAD_BYTES, max(1, first + entryFrom - 1)
+        )
         del self._entries[entryFrom:]
-        del self._ends[entryFrom:]
+        del self._record_end_offsets[entryFrom:]
 
     def _truncate(self, end: int, last_index: int) -> None:
         """Truncate the file, after lowering the end mark and commit index: a file shorter than those is damaged."""
@@ -140,7 +142,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
             self._meta.commit = last_index
             self._save_meta()
         self.sync()
-        self._mark.set(end)
+        self._end_mark.set(end)
         if self._fsync:
             disk.sync_file(self._fd)
         os.ftruncate(self._fd, end)
@@ -169,8 +171,8 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         self._replace_with(fresh)
         self._close_file()
         before = self.size
-        self._fd, self._mark, self._unsynced = fd, mark, False
-        self._entries, self._ends = remaining, ends
+        self._fd, self._end_mark, self._unsynced = fd, mark, False
+        self._entries, self._record_end_offsets = remaining, ends
         self._note_largest(max((len(command) for command, _, _ in remaining), default=0))
         self.on_compacted(before - self.size)
 
@@ -190,7 +192,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         self._close_file()
 
     def _close_file(self) -> None:
-        self._mark.close()
+        self._end_mark.close()
         os.close(self._fd)
         self._fd = -1
 

@@ -37,8 +37,8 @@ HEAD_BYTES = len(MAGIC) + 8
 _TAG = b"\xc5REC"
 """Marks the beginning of a record, so that records can be found in a damaged file."""
 _HEAD = struct.Struct("<4sIQQI")
-_CHECK = struct.Struct("<I")
-_RECORD_HEAD = _HEAD.size + _CHECK.size
+_HEAD_CHECKSUM = struct.Struct("<I")
+_RECORD_HEAD = _HEAD.size + _HEAD_CHECKSUM.size
 
 
 def encode_mark(end: int) -> int:
@@ -79,7 +79,7 @@ def new_head(records: int = 0) -> bytes:
 def encode_record(entry: RaftEntry) -> bytes:
     command, index, term = entry
     head = _HEAD.pack(_TAG, len(command), index, term, zlib.crc32(command))
-    return head + _CHECK.pack(zlib.crc32(head)) + command
+    return head + _HEAD_CHECKSUM.pack(zlib.crc32(head)) + command
 
 
 class Contents(NamedTuple):
@@ -142,7 +142,7 @@ def _read_mark(data: bytes, path: Path) -> int:
 def _record_at(data: bytes, at: int) -> tuple[RaftEntry, int]:
     if len(data) - at < _RECORD_HEAD:
         raise _BadRecordError("a record's head is cut short", truncated=True)
-    if not _is_head(data, at):
+    if not _is_valid_record_head(data, at):
         raise _BadRecordError("a record's head is corrupt", truncated=False)
     _, size, index, term, crc = _HEAD.unpack_from(data, at)
     begin = at + _RECORD_HEAD
@@ -155,10 +155,10 @@ def _record_at(data: bytes, at: int) -> tuple[RaftEntry, int]:
     return (command, index, term), end
 
 
-def _is_head(data: bytes, at: int) -> bool:
+def _is_valid_record_head(data: bytes, at: int) -> bool:
     if len(data) - at < _RECORD_HEAD:
         return False
-    (check,) = _CHECK.unpack_from(data, at + _HEAD.size)
+    (check,) = _HEAD_CHECKSUM.unpack_from(data, at + _HEAD.size)
     return data.startswith(_TAG, at) and zlib.crc32(data[at : at + _HEAD.size]) == check
 
 
@@ -172,7 +172,7 @@ def _check_is_torn_tail(
         return
     later = data.find(_TAG, at + 1)
     while later >= 0:
-        if _is_head(data, later):
+        if _is_valid_record_head(data, later):
             raise DamagedError(
                 path, f"{bad}, {_position_text(entries)}, and further records follow at byte {later}", at
             )

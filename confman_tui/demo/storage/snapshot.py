@@ -32,8 +32,8 @@ SLICE_CHARACTERS = 512 * 1024
 """A snapshot is written in slices of at most this many rows and characters of values, so that each takes only a few ms.
 A slice's last row may exceed the character limit."""
 SLICE_PAUSE_S = 0.004
-PART_BYTES = 1024 * 1024
-RETRY_S = 10.0
+TRANSFER_CHUNK_BYTES = 1024 * 1024
+RETRY_INTERVAL_S = 10.0
 """Seconds until the next attempt after a failed snapshot; the journal just grows in the meantime."""
 
 Part = tuple[bytes, int, bool]
@@ -147,7 +147,7 @@ class Snapshots:
 
     def _on_write_error(self, error: OSError) -> None:
         log.error("no snapshot could be written: %s", error)
-        self._retry_at = asyncio.get_running_loop().time() + RETRY_S
+        self._retry_at = asyncio.get_running_loop().time() + RETRY_INTERVAL_S
         self._abort_writing()
         self._state = SERIALIZER_STATE.FAILED
 
@@ -190,7 +190,7 @@ class Snapshots:
                 return None
             file = self._outgoing[transmissionID] = os.fdopen(disk.open_regular_file(self._file, os.O_RDONLY), "rb")
         offset = file.tell()
-        data = file.read(PART_BYTES)
+        data = file.read(TRANSFER_CHUNK_BYTES)
         if not data:
             self.cancelTransmisstion(transmissionID)
         return data, offset, not data

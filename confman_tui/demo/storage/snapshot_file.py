@@ -68,9 +68,9 @@ class SnapshotReader:
         self._path = path
         self._file = os.fdopen(disk.open_regular_file(path, os.O_RDONLY), "rb")
         try:
-            self._left = os.fstat(self._file.fileno()).st_size
+            self._unread_bytes = os.fstat(self._file.fileno()).st_size
             self._crc = zlib.crc32(MAGIC)
-            self._at = 0
+            self._offset = 0
             begin = self._read_exactly(len(MAGIC))
             if begin != MAGIC:
                 other = begin.startswith(_MAGIC_PREFIX)
@@ -79,12 +79,12 @@ class SnapshotReader:
                 )
             self.head: Head = self._read_frame(_decode_head)
             for command, index, _ in (self.head.previous, self.head.last):
-                self._check(command, index)
+                self._validate_log_entry(command, index)
         except BaseException:
             self._file.close()
             raise
 
-    def _check(self, command: bytes, index: int) -> None:
+    def _validate_log_entry(self, command: bytes, index: int) -> None:
         try:
             log_entries.check(command)
         except ValueError as error:
@@ -98,14 +98,14 @@ class SnapshotReader:
                 missing -= len(rows)
                 if missing < 0 or not rows:
                     raise DamagedError(
-                        self._path, f"it holds other entries than the {self.head.rows} of its head", self._at
+                        self._path, f"it holds other entries than the {self.head.rows} of its head", self._offset
                     )
                 yield from rows
-            if self._left:
-                raise DamagedError(self._path, f"{self._left} extra bytes follow its end", self._at)
+            if self._unread_bytes:
+                raise DamagedError(self._path, f"{self._unread_bytes} extra bytes follow its end", self._offset)
 
     def _read_frame(self, decode: Any) -> Any:
-        begin = self._at
+        begin = self._offset
         size, crc = _FRAME.unpack(self._read_exactly(_FRAME.size))
         payload = self._read_exactly(size)
         self._crc = zlib.crc32(payload, zlib.crc32(size.to_bytes(4, "little"), self._crc))
@@ -117,11 +117,13 @@ class SnapshotReader:
             raise DamagedError(self._path, f"the data there is not part of a snapshot ({error})", begin) from None
 
     def _read_exactly(self, size: int) -> bytes:
-        if size > self._left:
-            raise DamagedError(self._path, f"it ends {size - self._left} bytes too soon", self._at + self._left)
+        if size > self._unread_bytes:
+            raise DamagedError(
+                self._path, f"it ends {size - self._unread_bytes} bytes too soon", self._offset + self._unread_bytes
+            )
         data = self._file.read(size)
         if len(data) != size:
-            raise DamagedError(self._path, "it became shorter while it was read", self._at + len(data))
-        self._left -= size
-        self._at += size
+            raise DamagedError(self._path, "it became shorter while it was read", self._offset + len(data))
+        self._unread_bytes -= size
+        self._offset += size
         return data

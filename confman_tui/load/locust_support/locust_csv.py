@@ -27,14 +27,14 @@ class CsvFiles:
     def __init__(self, environment: Any, prefix: Path, *, full_history: bool = False) -> None:
         """With ``full_history``, ``_stats_history.csv`` has recent percentiles per request kind, not run totals."""
         self._prefix = prefix
-        self._temporary = prefix.parent / f".{prefix.name}.{os.getpid()}.part"
+        self._temporary_prefix = prefix.parent / f".{prefix.name}.{os.getpid()}.part"
         self._writer: Any = None
         self.error = ""
         """Why the files could not be written; empty without an error."""
-        _remove_stale_parts(prefix)
+        _remove_stale_temporary_files(prefix)
         try:
             self._writer = StatsCSVFileWriter(
-                environment, PERCENTILES_TO_REPORT, str(self._temporary), full_history=full_history
+                environment, PERCENTILES_TO_REPORT, str(self._temporary_prefix), full_history=full_history
             )
         except OSError as error:
             self._record_error(error)
@@ -69,7 +69,7 @@ class CsvFiles:
             writer.close_files()
             final = tuple(self._prefix.parent / (self._prefix.name + suffix) for suffix in SUFFIXES)
             for suffix, path in zip(SUFFIXES, final, strict=True):
-                os.replace(f"{self._temporary}{suffix}", path)  # noqa: PTH105 (the temporary name is a prefix)
+                os.replace(f"{self._temporary_prefix}{suffix}", path)  # noqa: PTH105 (the temporary name is a prefix)
         except OSError as error:
             self._record_error(error)
             self.discard()
@@ -90,7 +90,7 @@ class CsvFiles:
                     handle.close()
         for suffix in SUFFIXES:
             with contextlib.suppress(OSError):
-                Path(f"{self._temporary}{suffix}").unlink()
+                Path(f"{self._temporary_prefix}{suffix}").unlink()
 
     def _record_error(self, error: OSError) -> None:
         if not self.error:
@@ -98,7 +98,7 @@ class CsvFiles:
             self.error = f"Locust's CSV files {self._prefix.name}_*.csv were not written: {reason}."
 
 
-def _remove_stale_parts(prefix: Path) -> None:
+def _remove_stale_temporary_files(prefix: Path) -> None:
     with contextlib.suppress(OSError):
         for path in prefix.parent.iterdir():
             match = re.fullmatch(rf"\.{re.escape(prefix.name)}\.(\d+)\.part(?:{'|'.join(SUFFIXES)})", path.name)

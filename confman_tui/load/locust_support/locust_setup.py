@@ -27,7 +27,7 @@ def prepare_locust() -> None:
     handler_before = signal.getsignal(signal.SIGWINCH)
     os.environ[variable] = "1"
     try:
-        with _without_web_ui_and_cas():
+        with _skip_web_ui_and_ca_certificates():
             importlib.import_module("confman_tui.load.run")
     finally:
         # a child process that wants Locust with its patches must not inherit this
@@ -47,7 +47,7 @@ class _StubTlsContext:
 
 
 @contextlib.contextmanager
-def _without_web_ui_and_cas() -> Iterator[None]:
+def _skip_web_ui_and_ca_certificates() -> Iterator[None]:
     """Keep Locust from importing Flask and from loading the CA certificates for `HttpUser`: both are unused here, and
     they double its import time. Unnecessary once Locust loads them on demand."""
     if "locust" in sys.modules:

@@ -56,7 +56,7 @@ class Meter:
         self._stats_loggers = [(one.log_request, one.log_error) for one in (stats, self.unreported_stats)]
         stats.log_request = stats.log_error = lambda *_: None
         self._api_key = plan.api_key
-        self._rows: dict[tuple[str, str], tuple[str, str, str, str]] = {}
+        self._stats_rows: dict[tuple[str, str], tuple[str, str, str, str]] = {}
         self._error_texts: set[str] = set()
         self._counts_by_label: dict[str, OperationCounts] = {}
         self._last_error: BaseException | None = None
@@ -90,7 +90,9 @@ class Meter:
     def on_request(
         self, request_type: Any, name: Any, response_time: Any, response_length: Any, exception: Any = None, **more: Any
     ) -> None:
-        method, name, label, kind = self._rows.get((request_type, name)) or self._new_stats_row(request_type, name)
+        method, name, label, kind = self._stats_rows.get((request_type, name)) or self._new_stats_row(
+            request_type, name
+        )
         number, user = self.users.get(getcurrent(), (None, None))
         url = more.get("url") or f"{getattr(user, 'host', '')}/"
         node = "/".join(str(url).split("/", 3)[:3])
@@ -120,10 +122,10 @@ class Meter:
     def _new_stats_row(self, request_type: Any, name: Any) -> tuple[str, str, str, str]:
         """Return the statistics row of a new request name: method, name, both as one label, and "GET" or "PUT"."""
         kind = "GET" if str(request_type).upper() in _READ_METHODS else "PUT"
-        if len(self._rows) >= MAX_NAMES:
+        if len(self._stats_rows) >= MAX_NAMES:
             return "", OTHER, OTHER, kind
         method, shown = self.sanitize(request_type, 20).replace(" ", "_"), self.sanitize(name, 100)
-        row = self._rows[request_type, name] = (method, shown, f"{method} {shown}", kind)
+        row = self._stats_rows[request_type, name] = (method, shown, f"{method} {shown}", kind)
         return row
 
     def _classify_failure(self, error: Any, response: Any, node: str) -> RequestFailure:

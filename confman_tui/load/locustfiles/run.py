@@ -48,7 +48,7 @@ class LocustfileRun:
         self._exit_codes: dict[str, int] = {}
         self._problems: list[str] = []
         self._fatal_error: BaseException | None = None
-        self._end = Event()
+        self._stop_requested = Event()
         self._kill_at = float("inf")
         self._environment: Any = Environment()
         """Only holds Locust's statistics, for its CSV files."""
@@ -81,12 +81,12 @@ class LocustfileRun:
         """The run's current state; safe to read from any thread."""
         seconds = [report.counts for report in tuple(self._latest_reports.values())]
         users, in_flight = sum(one.users for one in seconds), sum(one.in_flight for one in seconds)
-        return EngineHealth(self.began is not None, self._end.is_set(), users, in_flight)
+        return EngineHealth(self.began is not None, self._stop_requested.is_set(), users, in_flight)
 
     def stop(self, within_s: float | None = None) -> None:
         """Stop the users. ``within_s`` is given when the program is exiting: the workers are then killed shortly after
         that many seconds."""
-        self._end.set()
+        self._stop_requested.set()
         if within_s is not None:
             self._kill_at = min(self._kill_at, now() + within_s + _SHUTDOWN_TIMEOUT_S)
 
@@ -146,12 +146,12 @@ class LocustfileRun:
         self.set_targets(self._board.current)
         readers = [gevent.spawn(self._read_messages, worker, seconds) for worker in self._workers]
         greenlets += readers
-        while not self._end.wait(0.05) and now() < ends and not all(reader.ready() for reader in readers):
+        while not self._stop_requested.wait(0.05) and now() < ends and not all(reader.ready() for reader in readers):
             seconds.emit_complete()
         stopped_at = now()
         if stopped_at < ends:
             self._broadcast(EndRun())
-        self._end.set()
+        self._stop_requested.set()
         self._wait_for_workers(readers, stopped_at)
         seconds.emit_remaining()
         if self._fatal_error is not None:
@@ -219,4 +219,4 @@ class LocustfileRun:
 
     def _fail(self, error: BaseException) -> None:
         self._fatal_error = self._fatal_error or error
-        self._end.set()
+        self._stop_requested.set()

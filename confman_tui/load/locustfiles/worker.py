@@ -20,7 +20,7 @@ import gevent
 from gevent.event import Event
 from locust.runners import STATE_SPAWNING, STATE_STOPPED, LocalRunner
 
-from confman_tui.clients.tls import MACHINE_CAS, make_context
+from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, make_context
 from confman_tui.core.child_process.inside import EXIT_ORPHANED, end_with_program
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
@@ -81,7 +81,7 @@ class LocustfileRunner(LocalRunner):
 
     def _new_user(self, kind: Any, number: int) -> Any:
         tls = self._tls
-        if tls != MACHINE_CAS and issubclass(kind, locust.FastHttpUser) and kind.ssl_context_factory is None:
+        if tls != DEFAULT_TLS_OPTIONS and issubclass(kind, locust.FastHttpUser) and kind.ssl_context_factory is None:
             context = make_context(tls)
             kind.ssl_context_factory, kind.insecure = staticmethod(lambda *_, **__: context), tls.insecure
         kind.host = self._route(self._targets, number) or self.environment.host
@@ -91,7 +91,7 @@ class LocustfileRunner(LocalRunner):
             client: Any = user.client
             if hasattr(client, "request"):
                 client.request = self._meter.track_in_flight(client.request, number)
-            if tls != MACHINE_CAS and isinstance(user, locust.HttpUser):
+            if tls != DEFAULT_TLS_OPTIONS and isinstance(user, locust.HttpUser):
                 client.verify = False if tls.insecure else tls.ca_file or True
                 client.cert = (tls.cert_file, tls.key_file) if tls.key_file else tls.cert_file
         return user
@@ -106,8 +106,8 @@ class LocustfileWorker:
         self._environment = environment
         self._meter = meter = Meter(job.plan, environment.stats)
         self._runner = environment.runner = LocustfileRunner(environment, job, meter)
-        self._offset_s = ClockOffset(job.clock_anchor).seconds
-        self._end = Event()
+        self._clock_offset_s = ClockOffset(job.clock_anchor).seconds
+        self._stop_requested = Event()
         self._second_number = self._errors_sent = 0
         self._last_cpu_times = self._cpu_times()
         environment.events.request.add_listener(meter.on_request)
@@ -134,7 +134,7 @@ class LocustfileWorker:
                 send(self._connection, LocustfileLoaded())
             elif isinstance(message, BeginRun):
                 gevent.spawn(self._listen, messages)
-                self._run(message.started - self._offset_s)
+                self._run(message.started - self._clock_offset_s)
                 environment.events.quitting.fire(environment=environment, reverse=True)
                 environment.events.quit.fire(exit_code=environment.process_exit_code or 0)
                 self._send_errors()
@@ -146,7 +146,7 @@ class LocustfileWorker:
             if isinstance(message, UseTargets):
                 self._runner.set_targets(message.targets)
             elif isinstance(message, EndRun):
-                self._end.set()
+                self._stop_requested.set()
         os._exit(EXIT_ORPHANED)
 
     def _run(self, started: float) -> None:
@@ -157,10 +157,10 @@ class LocustfileWorker:
         runner.start(plan.users, spawn_rate=plan.users)
         while True:
             due = min(now() + TICK_S, started + self._second_number + 1, ends)
-            self._end.wait(max(0.0, due - now()))
+            self._stop_requested.wait(max(0.0, due - now()))
             at = now()
             lag_s = max(lag_s, at - due)
-            if self._end.is_set() or at >= ends or runner.state == STATE_STOPPED:
+            if self._stop_requested.is_set() or at >= ends or runner.state == STATE_STOPPED:
                 break
             meter.recorder.mark_reads(at)
             if trouble := meter.trouble or "a request is stalled" * (meter.oldest_s(at) > STALL_THRESHOLD_S):
@@ -186,7 +186,7 @@ class LocustfileWorker:
         seconds, cpu, wait = (later - earlier for later, earlier in zip(self._last_cpu_times, before, strict=True))
         name, seconds = f"worker-{self._job.index + 1}", max(seconds, 1e-3)
         second.worker_cpu, second.worker_wait = {name: cpu / seconds}, {name: min(1.0, wait / seconds)}
-        second.start, second.end = second.start + self._offset_s, second.end + self._offset_s
+        second.start, second.end = second.start + self._clock_offset_s, second.end + self._clock_offset_s
         self._send_errors()
         send(self._connection, SecondReport(self._second_number, last, second, stats))
 

@@ -36,7 +36,7 @@ HALF_IDLE_MACHINE_CPU = 0.60
 """Share of busy cores below which a thread that waits for a core is probably throttled by a CPU quota."""
 HIGH_CPU_WAIT = 0.10
 """Share of time spent waiting for a core at which further processes would only wait as well."""
-_SLACK_S = 0.05
+_DURATION_TOLERANCE_S = 0.05
 """The tolerance for `MIN_DURATION_S`: three one-second samples may cover slightly less than 3 s."""
 
 
@@ -166,13 +166,13 @@ class _SaturatedPeriod:
     @property
     def is_significant(self) -> bool:
         """Whether the period lasted long enough, or a request could not be sent in it."""
-        return bool(self.unsent_requests) or self.seconds >= MIN_DURATION_S - _SLACK_S
+        return bool(self.unsent_requests) or self.seconds >= MIN_DURATION_S - _DURATION_TOLERANCE_S
 
     def to_generator_bound(self, plan: RunPlan, cores: int) -> GeneratorBound:
         limit = GeneratorLimit.LACK if self.unsent_requests else max(GeneratorLimit, key=lambda one: self.sums[one])
         reason = self._reason(limit)
         by, instead = self._explain_cpu_wait(limit)
-        machine = self._mean("machine")
+        machine = self._mean_machine_gauge("machine")
         if by:
             reason = f"{by}: {reason}"
         elif machine >= FULL_MACHINE_CPU:
@@ -185,7 +185,7 @@ class _SaturatedPeriod:
         )
         return GeneratorBound(max(round(self.seconds), 1), reason, advice)
 
-    def _mean(self, name: str) -> float:
+    def _mean_machine_gauge(self, name: str) -> float:
         return self.sums[name] / self.sums["known"] if self.sums["known"] else 0.0
 
     @property
@@ -200,8 +200,8 @@ class _SaturatedPeriod:
             or not (limit is GeneratorLimit.LAG or self._often_waited_for_core)
         ):
             return "", ""
-        machine, others = self._mean("machine"), self._mean("others")
-        if others > max(self._mean("nodes"), HIGH_CPU_WAIT) and machine > HALF_IDLE_MACHINE_CPU:
+        machine, others = self._mean_machine_gauge("machine"), self._mean_machine_gauge("others")
+        if others > max(self._mean_machine_gauge("nodes"), HIGH_CPU_WAIT) and machine > HALF_IDLE_MACHINE_CPU:
             return f"other programs used {others:.1f} cores", "an idle machine"
         if self._often_waited_for_core and machine <= HALF_IDLE_MACHINE_CPU:
             return "cores were free, but not for this program", "a higher CPU limit, if its container has one"

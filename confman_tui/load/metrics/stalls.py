@@ -32,7 +32,7 @@ class StallMeter:
         self._failing: set[int] = set()
         self._wait_before_think_s: dict[int, float] = {}
         """How long each user had waited when its think time after a failure began."""
-        self._idle: dict[int, Callable[[str], bool]] = {}
+        self._would_use_by_idle_user: dict[int, Callable[[str], bool]] = {}
         self._idle_scanned_at: dict[str, float] = {}
         self._longest_s = 0.0
         self._stalled_users: set[int] = set()
@@ -41,16 +41,16 @@ class StallMeter:
         if user not in self._failing:
             self._waiting_since[user] = at
             return
-        self._idle.pop(user, None)
+        self._would_use_by_idle_user.pop(user, None)
         if user in self._wait_before_think_s:
             self._waiting_since[user] = at - self._wait_before_think_s.pop(user)
 
     def on_success(self, user: int, at: float, node: str) -> None:
         """End the user's wait, and the waits of idle users whose retries would have reached ``node``."""
         self.end_wait(user, at)
-        if self._idle and at >= self._idle_scanned_at.get(node, 0.0) + _IDLE_SCAN_EVERY_S:
+        if self._would_use_by_idle_user and at >= self._idle_scanned_at.get(node, 0.0) + _IDLE_SCAN_EVERY_S:
             self._idle_scanned_at[node] = at
-            for other in [other for other, would_use in self._idle.items() if would_use(node)]:
+            for other in [other for other, would_use in self._would_use_by_idle_user.items() if would_use(node)]:
                 self.end_wait(other, at)
 
     def on_failure(self, user: int) -> None:
@@ -63,7 +63,7 @@ class StallMeter:
     def mark_idle(self, user: int, would_use: Callable[[str], bool]) -> None:
         """Note that an open-loop user has failed and may not send again for a long time. Its wait ends when a retry
         would have succeeded, that is, when any user succeeds on a node for which ``would_use`` returns True."""
-        self._idle[user] = would_use
+        self._would_use_by_idle_user[user] = would_use
 
     def end_wait(self, user: int, at: float) -> None:
         since = self._waiting_since.pop(user, None)
@@ -74,7 +74,7 @@ class StallMeter:
             waited_s = self._wait_before_think_s.pop(user, waited_s)
             self._stalled_users.add(user)
             self._failing.discard(user)
-            self._idle.pop(user, None)
+            self._would_use_by_idle_user.pop(user, None)
         if waited_s > self._longest_s:
             self._longest_s = waited_s
 

@@ -116,9 +116,9 @@ class RunTotals:
     def __init__(self, started: float, warmup_s: float = 0.0) -> None:
         self._started = started
         self._warmup_s = warmup_s
-        self._opening = _CountSums()
+        self._opening_sums = _CountSums()
         """The counts of the warm-up or, without a warm-up, of the first `OPENING_S` seconds."""
-        self._rest = _CountSums()
+        self._after_opening = _CountSums()
         self._opening_ends = started + (warmup_s or OPENING_S)
         self._opening_counted_until = started
         self._open_loop = False
@@ -131,7 +131,7 @@ class RunTotals:
 
     @property
     def requests(self) -> int:
-        return self._opening.requests + self._rest.requests
+        return self._opening_sums.requests + self._after_opening.requests
 
     @property
     def warmup_over(self) -> bool:
@@ -144,7 +144,7 @@ class RunTotals:
     def add(self, second: SecondCounts) -> SecondSample:
         """Add the next second and return its sample. A second that begins in the warm-up belongs to the warm-up."""
         opening = self._is_in_opening(second.start)
-        (self._opening if opening else self._rest).add(second)
+        (self._opening_sums if opening else self._after_opening).add(second)
         if opening:
             self._opening_counted_until = second.end
         self._open_loop = self._open_loop or second.rate > 0 or bool(second.uncorrected)
@@ -208,7 +208,7 @@ class RunTotals:
     def outcome(self, ended: float, *, stopped_early: bool) -> RunOutcome:
         """Return the run's totals so far, with an empty list of result files for the caller to fill in."""
         left_out = self._warmup_s > 0
-        sums = self._rest if left_out else self._opening.merged(self._rest)
+        sums = self._after_opening if left_out else self._opening_sums.merged(self._after_opening)
         started = self._opening_counted_until if left_out else self._started
         reads, writes, whole = sums.latencies_of(READ_KINDS), sums.latencies_of(WRITE_KINDS), sums.latencies_of()
         by_node = sums.by_node()
@@ -248,12 +248,12 @@ class RunTotals:
         seconds, rest_s = self._opening_counted_until - self._started, ended - self._opening_counted_until
         if seconds <= 0 or rest_s <= 0 or (not left_out and seconds > MAX_OPENING_SHARE * (seconds + rest_s)):
             return None
-        first, rest = self._opening.latencies_of(), self._rest.latencies_of()
+        first, rest = self._opening_sums.latencies_of(), self._after_opening.latencies_of()
         first_percents, rest_percents = (percentiles_us(counts, (50.0, 99.0)) for counts in (first, rest))
         return OpeningSeconds(
             seconds=seconds,
             ok=first.total,
-            failures=self._opening.failed.total(),
+            failures=self._opening_sums.failed.total(),
             p50_us=first_percents[50.0],
             p99_us=first_percents[99.0],
             max_us=first.greatest,

@@ -46,11 +46,11 @@ class CasRequests:
         self._read = system.read
         self._keys = keys
         self._payload = writes.payload
-        self._choose = key_chooser(keys.count, plan.workload.distribution)
+        self._choose_key_number = key_chooser(keys.count, plan.workload.distribution)
         self._cached_states: dict[int, _CounterState | None] = {}
 
     def next(self) -> tuple[OperationKind, _Increment | _CounterRead]:
-        number = self._choose()
+        number = self._choose_key_number()
         namespace, key = self._keys.namespaces.counters, self._keys.name(number)
         seen = self._cached_states.get(number, _ABSENT)
         on_state = partial(self._update_cache, number, seen)

@@ -22,21 +22,21 @@ class KeyRequests:
         self._consistency = plan.access.consistency
         self._keys = keys
         self._writes = writes
-        self._choose = key_chooser(keys.count, plan.workload.distribution)
+        self._choose_key_number = key_chooser(keys.count, plan.workload.distribution)
         self._workload_deletes = OperationKind.DELETE in plan.workload.mix
         self._writers = {namespace: self._system.writer(namespace, "") for namespace in keys.namespaces}
 
     def get(self) -> Read | _OptionalRead:
-        read = self._system.read(*self._keys.key(self._choose()), consistency=self._consistency)
+        read = self._system.read(*self._keys.key(self._choose_key_number()), consistency=self._consistency)
         return _OptionalRead(read) if self._workload_deletes else read
 
     def overwrite(self) -> Mutation:
         """Return a write of a unique value, so that verification can tell which write a key holds."""
-        namespace, key = self._keys.key(self._choose())
+        namespace, key = self._keys.key(self._choose_key_number())
         return _Overwrite(namespace, key, self._writers[namespace], *self._writes.next_value())
 
     def delete(self) -> Mutation:
-        return _Delete(self._system, *self._keys.key(self._choose()))
+        return _Delete(self._system, *self._keys.key(self._choose_key_number()))
 
     def list(self) -> _ListRequest:
         keys = self._keys
@@ -97,7 +97,7 @@ class _ListRequest:
         assert listing.request is not None
         self.request = listing.request
         self._listing = listing
-        self._token = keys.token
+        self._run_key_token = keys.token
         self._plausible_counts = counts
 
     def is_in(self, body: bytes | None) -> bool:
@@ -105,7 +105,7 @@ class _ListRequest:
             entries = (*self._listing.feed(body or b""), *self._listing.end())
         except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
             return False
-        return sum(self._token in entry.key for entry in entries) in self._plausible_counts
+        return sum(self._run_key_token in entry.key for entry in entries) in self._plausible_counts
 
     def expects(self, outcome: Outcome, body: bytes) -> bool:
         return outcome.meaning is Meaning.MISSING and 0 in self._plausible_counts

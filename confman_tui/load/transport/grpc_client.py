@@ -16,7 +16,7 @@ from confman_tui.load.transport.node_socket import ClientOptions, NodeSocket
 from confman_tui.systems.interface import Request
 
 _MAX_CACHED_ROUTES = 64
-_DRAIN_S = 0.1
+_IDLE_READ_TIMEOUT_S = 0.1
 
 
 class _GrpcConnection(NodeSocket):
@@ -54,7 +54,7 @@ class _GrpcConnection(NodeSocket):
             with suppress(OSError, GrpcError):
                 while self.is_readable():
                     # a short wait: under TLS, what has arrived need not be data
-                    self._process_incoming(min(deadline, perf_counter() + _DRAIN_S))
+                    self._process_incoming(min(deadline, perf_counter() + _IDLE_READ_TIMEOUT_S))
                 if self._channel.reusable:
                     return
         try:

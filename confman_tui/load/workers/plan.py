@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from confman_tui.clients.tls import MACHINE_CAS, TlsOptions
+from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_NO_CLUSTER, EXIT_WORKERS, ConfmanTuiError
 from confman_tui.systems.interface import Account
 
@@ -65,7 +65,7 @@ class WorkerConfig:
     api_key: str = field(default="", repr=False)
     """A remote worker has its own API key, account and certificates; a local worker gets them with each plan."""
     account: Account | None = None
-    tls: TlsOptions = MACHINE_CAS
+    tls: TlsOptions = DEFAULT_TLS_OPTIONS
     system: str = ""
     """A remote worker's own ``--system`` option. For safety, it loads this plug-in file and never one that the master
     names."""

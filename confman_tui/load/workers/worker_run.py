@@ -39,7 +39,7 @@ FLUSH_EVERY_S = 0.02
 MIN_FLUSH_DELAY_S = 0.003
 """A single write is reported this soon, so that the probe, which writes whenever the load does not, sees no gap and
 sends no needless write."""
-PULSE_EVERY_S = 0.25
+STATUS_REPORT_EVERY_S = 0.25
 _WARMUP_TOLERANCE_S = 0.0005
 
 
@@ -161,10 +161,10 @@ class WorkerRun(Run):
         self._last_thread_cpu_s, self._last_process_cpu_s = time.thread_time(), time.process_time()
         self._last_cpu_wait_s = run_queue_wait_s(threading.get_native_id())
         sampling = [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]
-        reporting = [self._spawn(self._report_writes), self._spawn(self._report_pulse)]
+        reporting = [self._spawn(self._report_writes), self._spawn(self._report_status)]
         self._greenlets += sampling + reporting
         left = None if plan.duration_s is None else started + plan.warmup_s + plan.duration_s - now()
-        self._end.wait(left)
+        self._stop_requested.wait(left)
         self._context.stopping = True
         drained = self._wait_for_requests()
         gevent.killall(sampling)
@@ -226,8 +226,8 @@ class WorkerRun(Run):
         while not self._batch.empty:
             self._worker.send(self._batch.take(self.number, self._worker.offset.seconds))
 
-    def _report_pulse(self) -> None:
+    def _report_status(self) -> None:
         while True:
             in_flight = self._context.in_flight
             self._worker.send(Pulse(self.number, self._user_count, len(in_flight), self._context.oldest_s(now())))
-            gevent.sleep(PULSE_EVERY_S)
+            gevent.sleep(STATUS_REPORT_EVERY_S)

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.comparability import cluster_differences, differences, minor_differences
 from confman_tui.results.comparison.metrics import (
-    ELECTIONS,
+    ELECTION_METRICS,
     METRICS,
     OVERALL_LATENCIES,
     READ_LATENCIES,
@@ -58,15 +58,15 @@ def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: 
     """
     _validate_sides(old, new)
     before, after = _pool_runs(old), _pool_runs(new)
-    old_side, new_side = _to_side(before), _to_side(after)
-    name = _name(before, after)
+    old_side, new_side = _summarize_side(before), _summarize_side(after)
+    name = _comparison_name(before, after)
     reasons = [
         *differences(before.manifests, after.manifests, old_side, new_side),
         *_drill_fault_differences(before, after),
     ]
     if reasons and not anyway:
         raise NotComparableError(name, reasons)
-    metrics = _metrics(before, after)
+    metrics = _metrics_to_compare(before, after)
     notes = [
         *before.notes,
         *after.notes,
@@ -74,9 +74,9 @@ def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: 
         *_lost_writes_note(before, after),
     ]
     if not _is_drill(before) and before.faults and after.faults and before.faults != after.faults:
-        metrics = [metric for metric in metrics if metric not in ELECTIONS]
+        metrics = [metric for metric in metrics if metric not in ELECTION_METRICS]
         notes.append(
-            f"the elections are of different faults ({_faults(before)} against {_faults(after)}): not compared"
+            f"the elections are of different faults ({_fault_kinds_text(before)} against {_fault_kinds_text(after)}): not compared"
         )
     if not (_is_drill(before) or before.manifests[0].objective):
         notes += _omitted_percentiles_note(metrics)
@@ -190,7 +190,7 @@ def _is_drill(pooled: _Pooled) -> bool:
     return pooled.manifests[0].kind == "drill"
 
 
-def _to_side(pooled: _Pooled) -> Side:
+def _summarize_side(pooled: _Pooled) -> Side:
     labels = {run.label for run in pooled.manifests}
     entries = [sample.entries_before for sample in pooled.samples if sample.entries_before is not None]
     return Side(
@@ -205,12 +205,12 @@ def _to_side(pooled: _Pooled) -> Side:
     )
 
 
-def _name(before: _Pooled, after: _Pooled) -> str:
+def _comparison_name(before: _Pooled, after: _Pooled) -> str:
     names = [side.manifests[0].scenario or side.manifests[0].kind for side in (before, after)]
     return " against ".join(dict.fromkeys(one_line(name, 60) for name in names))
 
 
-def _metrics(before: _Pooled, after: _Pooled) -> list[ComparedMetric]:
+def _metrics_to_compare(before: _Pooled, after: _Pooled) -> list[ComparedMetric]:
     """Return the metrics to compare. If all runs have reads and writes, their latencies are compared separately."""
     samples = (*before.samples, *after.samples)
     there = {name for sample in samples for name, value in sample.values.items() if value is not None}
@@ -222,10 +222,10 @@ def _metrics(before: _Pooled, after: _Pooled) -> list[ComparedMetric]:
 def _drill_fault_differences(before: _Pooled, after: _Pooled) -> list[str]:
     if not _is_drill(before) or before.faults == after.faults:
         return []
-    return [f"faults: {_faults(before)} against {_faults(after)}"]
+    return [f"faults: {_fault_kinds_text(before)} against {_fault_kinds_text(after)}"]
 
 
-def _faults(pooled: _Pooled) -> str:
+def _fault_kinds_text(pooled: _Pooled) -> str:
     return " and ".join(sorted(fault or "no injected fault" for fault in pooled.faults))
 
 

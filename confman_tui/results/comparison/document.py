@@ -32,7 +32,7 @@ def comparison_document(comparison: RunComparison) -> dict[str, Any]:
         "summary": summary(comparison),
         "worse": [one.metric.name for one in comparison.with_verdict(ComparisonVerdict.WORSE)],
         "better": [one.metric.name for one in comparison.with_verdict(ComparisonVerdict.BETTER)],
-        "metrics": [_metric(one) for one in comparison.metrics],
+        "metrics": [_metric_json(one) for one in comparison.metrics],
         "notes": [*comparison.failures, *comparison.notes],
     }
 
@@ -47,7 +47,7 @@ def _side_json(side: Side) -> dict[str, Any]:
     }
 
 
-def _metric(compared: MetricComparison) -> dict[str, Any]:
+def _metric_json(compared: MetricComparison) -> dict[str, Any]:
     """Serialize a metric's comparison. ``change`` is relative (0.03 is 3 % more) or, for a failure rate, the
     difference. ``shift`` is the absolute change in the metric's unit, and ``p_together`` is ``p`` corrected for
     multiple tests."""

@@ -62,22 +62,31 @@ CAPACITY = ComparedMetric(
     more_is_better=True,
     method=SignificanceTest.WELCH,
 )
-FAILED = ComparedMetric("failed", "failed", ComparisonUnit.SHARE, MIN_FAILURE_CHANGE)
+FAILURE_RATE = ComparedMetric("failed", "failed", ComparisonUnit.SHARE, MIN_FAILURE_CHANGE)
 OVERALL_LATENCIES = _latency_metrics("")
 READ_LATENCIES = _latency_metrics("reads")
 WRITE_LATENCIES = _latency_metrics("writes")
-ELECTIONS = tuple(
+ELECTION_METRICS = tuple(
     ComparedMetric(
         *(name, words, ComparisonUnit.SECONDS, MIN_TAIL_CHANGE),
         weight=1.0 if name in ("elect_s", "without_writes_s") else SECONDARY_WEIGHT,
     )
     for name, words in _ELECTION_STEP_LABELS.items()
 )
-STALL = ComparedMetric(
+CLIENT_STALL = ComparedMetric(
     "client_stall_s", "client stall", ComparisonUnit.SECONDS, MIN_TAIL_CHANGE, weight=SECONDARY_WEIGHT, floor=0.3
 )
 """The longest time that a user went without a success. Below 0.3 s it is only the maximum latency, and is ignored."""
-METRICS = (CAPACITY, THROUGHPUT, *OVERALL_LATENCIES, *READ_LATENCIES, *WRITE_LATENCIES, FAILED, *ELECTIONS, STALL)
+METRICS = (
+    CAPACITY,
+    THROUGHPUT,
+    *OVERALL_LATENCIES,
+    *READ_LATENCIES,
+    *WRITE_LATENCIES,
+    FAILURE_RATE,
+    *ELECTION_METRICS,
+    CLIENT_STALL,
+)
 
 MetricValues = Mapping[str, float | None]
 """Values by metric name, each in the metric's unit; None or missing if unknown."""
@@ -101,7 +110,7 @@ def run_sample(result: ScenarioResult) -> Sample:
     elections = [one for one in result.elections if outcome.started - result.warmup_s <= one.origin <= outcome.ended]
     values = {
         "rps": outcome.rps,
-        STALL.name: outcome.client_stall_s,
+        CLIENT_STALL.name: outcome.client_stall_s,
         "failed": _share(outcome.failures, outcome.requests),
         **_overall_latencies(outcome),
         **_read_write_latencies(outcome),
@@ -121,7 +130,7 @@ def _repetition_sample(result: ScenarioResult, run: Repetition) -> Sample:
     first, last = run.started - result.warmup_s, run.started + run.duration_s
     values: dict[str, float | None] = {
         "rps": run.rps,
-        STALL.name: run.client_stall_s,
+        CLIENT_STALL.name: run.client_stall_s,
         "failed": _share(run.failures, run.requests),
         "p50_us": run.p50_us,
         "max_us": run.max_us,

@@ -15,29 +15,29 @@ from confman_tui.results.comparison.text import (
     side_text,
     summary,
 )
-from confman_tui.results.formatting import wrapped
+from confman_tui.results.formatting import wrap_for_terminal
 from confman_tui.results.tables.markdown import as_markdown
 from confman_tui.results.tables.model import Table, Tone
 
 _HEADING = ("metric", "old", "new", "change", "95 % interval", "verdict")
 _TONES: dict[ComparisonVerdict, Tone] = {ComparisonVerdict.BETTER: "good", ComparisonVerdict.WORSE: "bad"}
-NOT_COMPARABLE = "NOT COMPARABLE, compared anyway"
+NOT_COMPARABLE_WARNING = "NOT COMPARABLE, compared anyway"
 
 
 def comparison_text(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
     """Return a table per comparison, at most 100 columns wide, then the problems and a legend."""
     blocks = [_text_block(one) for one in comparisons]
     if problems:
-        blocks.append("\n".join(map(wrapped, problems)))
-    return "\n\n".join([*blocks, "\n".join(map(wrapped, LEGEND))])
+        blocks.append("\n".join(map(wrap_for_terminal, problems)))
+    return "\n\n".join([*blocks, "\n".join(map(wrap_for_terminal, LEGEND))])
 
 
 def _text_block(comparison: RunComparison) -> str:
-    return "\n".join([*map(wrapped, intro_lines(comparison)), comparison_table(comparison).text()])
+    return "\n".join([*map(wrap_for_terminal, intro_lines(comparison)), comparison_table(comparison).text()])
 
 
 def intro_lines(comparison: RunComparison) -> list[str]:
-    unlike = [f"{NOT_COMPARABLE}: {'; '.join(comparison.not_comparable)}"] * bool(comparison.not_comparable)
+    unlike = [f"{NOT_COMPARABLE_WARNING}: {'; '.join(comparison.not_comparable)}"] * bool(comparison.not_comparable)
     changed = [f"what differed: {'; '.join(comparison.experiment)}"] * bool(comparison.experiment)
     sides = side_text("old", comparison.old), side_text("new", comparison.new)
     return [summary(comparison), *sides, *changed, *unlike, *comparison.failures]

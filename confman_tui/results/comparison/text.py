@@ -77,10 +77,10 @@ def summary(comparison: RunComparison) -> str:
         if count := len(comparison.with_verdict(verdict)):
             whole = count == len(comparison.metrics)
             parts.append(f"{verdict}{'' if whole else f' in {count} of {len(comparison.metrics)}'}")
-    return f"{comparison.name}: {'; '.join(parts) or 'nothing to compare'}{_tail_only_remark(comparison)}"
+    return f"{comparison.name}: {'; '.join(parts) or 'nothing to compare'}{_only_tail_latency_changed_note(comparison)}"
 
 
-def _tail_only_remark(comparison: RunComparison) -> str:
+def _only_tail_latency_changed_note(comparison: RunComparison) -> str:
     found = []
     for prefix, median in (("", "the median"), ("reads_", "reads median"), ("writes_", "writes median")):
         middle = next((one for one in comparison.metrics if one.metric.name == f"{prefix}p50_us"), None)

@@ -17,7 +17,7 @@ _SEPARATORS = ",;\t|"
 _MAX_ROWS_ABOVE_HEADING = 20
 _DIGIT_GROUP_SEPARATORS = " \u00a0\u202f'\u2019"
 _NUMBER = re.compile(rf"[+-]?\d[\d.,{_DIGIT_GROUP_SEPARATORS}]*([eE][+-]?\d+)?")
-_GROUPED = re.compile(r"[+-]?[1-9]\d{0,2}([.,])\d{3}(\1\d{3})*")
+_GROUPED_INTEGER = re.compile(r"[+-]?[1-9]\d{0,2}([.,])\d{3}(\1\d{3})*")
 """An integer with digit groups; with a single group, it could also be a number with three decimals."""
 _POINT, _COMMA = ".", ","
 
@@ -95,12 +95,12 @@ class _NumberNormalizer:
             raise ValueError(f"has decimal points and decimal commas: {' and '.join(marks.values())}")
         if unclear and not marks:
             raise ValueError(f"has an ambiguous number, {unclear}: save it without thousands separators")
-        self._decimal = next(iter(marks), _POINT)
+        self._decimal_mark_in_use = next(iter(marks), _POINT)
 
     def normalize(self, cell: str) -> str:
         if not cell or cell.isdecimal() or not _NUMBER.fullmatch(cell):
             return cell.replace("\u00a0", " ")
-        for sign in (*_DIGIT_GROUP_SEPARATORS, _COMMA if self._decimal == _POINT else _POINT):
+        for sign in (*_DIGIT_GROUP_SEPARATORS, _COMMA if self._decimal_mark_in_use == _POINT else _POINT):
             cell = cell.replace(sign, "")
         return re.sub(r"\.0+$", "", cell.replace(_COMMA, _POINT))
 
@@ -110,7 +110,7 @@ def _decimal_mark(number: str) -> str:
     last = max(_POINT, _COMMA, key=number.rfind)
     if len({_POINT, _COMMA} & set(number)) == 2:
         return last
-    grouped = _GROUPED.fullmatch(number)
+    grouped = _GROUPED_INTEGER.fullmatch(number)
     if grouped is None:
         return last if number.count(last) == 1 else ""
     # 1.234.567 has groups of points, so its decimal mark is the comma

@@ -75,7 +75,7 @@ def drill_document(
         "cluster": None if cluster is None else cluster_document(cluster),
         "tier": tier,
         "rounds": [_round_document(round_) for round_ in ended.rounds],
-        "rolling_restart": _rolling_document(ended) if ended.rolling else None,
+        "rolling_restart": _rolling_restart_document(ended) if ended.rolling else None,
         "protocol": ended.protocol,
         "requests": ended.requests,
         "failures": ended.failures,
@@ -91,7 +91,7 @@ def drill_document(
     }
 
 
-def _rolling_document(ended: DrillEnded) -> dict[str, Any]:
+def _rolling_restart_document(ended: DrillEnded) -> dict[str, Any]:
     count, took_s = restart_progress(ended.rounds)
     return {
         "members": ended.rounds[0].total,
@@ -109,12 +109,13 @@ def save_drill(
     cells = [{name: row[name] for name in _COLUMNS} for row in document["rounds"]]
     table = write_rows(directory / f"{tier}-drill_rounds.csv", _COLUMNS, cells)
     rounds = [
-        {**row, **_fields_to_restore(round_)} for row, round_ in zip(document["rounds"], ended.rounds, strict=True)
+        {**row, **_extra_fields_for_reloading(round_)}
+        for row, round_ in zip(document["rounds"], ended.rounds, strict=True)
     ]
     return table, write_json(directory / f"{tier}-drill.json", {**document, "rounds": rounds})
 
 
-def _fields_to_restore(round_: DrillRound) -> dict[str, Any]:
+def _extra_fields_for_reloading(round_: DrillRound) -> dict[str, Any]:
     fault, election = round_.fault, round_.election
     return {
         "total": round_.total,

@@ -12,7 +12,7 @@ from confman_tui.history.write_verdict import Breach, Verification
 from confman_tui.results.files.formats import to_json, write_rows
 from confman_tui.results.files.output_folder import path_of, remove
 from confman_tui.results.formatting import from_iso, iso
-from confman_tui.results.statistics.repeats import VERDICT_COUNTS
+from confman_tui.results.statistics.repeats import VERIFICATION_COUNT_FIELDS
 
 _COLUMNS = (
     *("origin", "fault", "fault_node", "fault_by", "old_leader", "new_leader", "term_before", "term_after", "rounds"),
@@ -21,7 +21,7 @@ _COLUMNS = (
     *("longest_wait_s", "recover90_s", "writes_missed", "detected_s", "writes_from_poll", "stalled"),
     *("cause", "evidence", "stuck_writes", "stuck_s", "stuck_on", "transfer", "client_stall_s", "stalled_users"),
 )
-_MISSING_IN_EARLY_VERSIONS = {"detected_s", "writes_from_poll", "stalled", *_COLUMNS[_COLUMNS.index("cause") :]}
+_COLUMNS_MISSING_IN_EARLY_VERSIONS = {"detected_s", "writes_from_poll", "stalled", *_COLUMNS[_COLUMNS.index("cause") :]}
 
 
 def election_document(election: Election, first: float | None = None) -> dict[str, Any]:
@@ -35,7 +35,7 @@ def election_document(election: Election, first: float | None = None) -> dict[st
 
 def election_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     """Convert an election's JSON to `Election` fields, without checking types. Raises KeyError if one is missing."""
-    if not set(_COLUMNS) - _MISSING_IN_EARLY_VERSIONS <= document.keys():
+    if not set(_COLUMNS) - _COLUMNS_MISSING_IN_EARLY_VERSIONS <= document.keys():
         raise KeyError("a step or figure")
     origin = from_iso(document["origin"])
     fault = None
@@ -58,7 +58,7 @@ def verification_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     broken = document.get("broken")
     if broken is None:
         broken = [{"key": key, "breach": Breach.LOST} for key in document.get("lost_keys", ())]
-    return {**document, **{name: document[name] for name in VERDICT_COUNTS}, "broken": broken}
+    return {**document, **{name: document[name] for name in VERIFICATION_COUNT_FIELDS}, "broken": broken}
 
 
 def write_elections(directory: Path, tier: str, scenario: str, elections: Sequence[Election]) -> Path:
@@ -67,7 +67,7 @@ def write_elections(directory: Path, tier: str, scenario: str, elections: Sequen
     return write_rows(path, _COLUMNS, [election_document(election, elections[0].origin) for election in elections])
 
 
-_VERDICT_COLUMNS = (
+_VERIFICATION_COLUMNS = (
     *("judged", "passed", "nodes_read", "nodes", "acknowledged", "refused", "unknown", "checked", "lost", "diverged"),
     *("stale", "not_caught_up", "unproven", "recovered", "phantom", "late", "unread", "by_probe", "seconds"),
 )
@@ -80,7 +80,7 @@ def write_verification(directory: Path, tier: str, scenario: str, verification: 
     if document is None:
         remove(path)
         return None
-    return write_rows(path, _VERDICT_COLUMNS, [{name: document[name] for name in _VERDICT_COLUMNS}])
+    return write_rows(path, _VERIFICATION_COLUMNS, [{name: document[name] for name in _VERIFICATION_COLUMNS}])
 
 
 def write_lost(directory: Path, tier: str, scenario: str, verification: Verification | None) -> Path | None:

@@ -20,7 +20,7 @@ MAX_UNPACKED_BYTES = 1 << 31
 MAX_LINE_BYTES = 1 << 23
 MAX_EVENT_TIME = 4_102_444_800.0
 """Events from 2100 or later are skipped: arithmetic with such times would fail."""
-_MAGIC = b"\x1f\x8b\x08"
+_GZIP_MAGIC = b"\x1f\x8b\x08"
 _CHUNK_BYTES = 1 << 16
 
 
@@ -51,7 +51,7 @@ class LineDecoder:
     """Decodes event log lines into instances of the given event classes."""
 
     def __init__(self, kinds: Iterable[type]) -> None:
-        self._split = msgspec.json.Decoder(tuple[float, str, msgspec.Raw]).decode
+        self._decode_envelope = msgspec.json.Decoder(tuple[float, str, msgspec.Raw]).decode
         self._decoders: dict[str, Callable[..., Any]] = {
             kind.__name__: msgspec.json.Decoder(kind, dec_hook=_decode_path).decode for kind in kinds
         }
@@ -59,7 +59,7 @@ class LineDecoder:
     def split(self, line: bytes) -> tuple[float, str, msgspec.Raw]:
         """Split a line into its time, event name and raw fields. Raises EventLineError."""
         try:
-            return self._split(line)
+            return self._decode_envelope(line)
         except msgspec.MsgspecError as error:
             raise EventLineError(str(error)) from error
 
@@ -94,7 +94,7 @@ class EventLines:
         self.over_read_limit = False
         self.truncated = False
         """Whether the file's end is missing; known only after reading."""
-        self._packed = self._read_whole()
+        self._compressed_data = self._read_whole()
         first = next(self._unpacked_lines(), b"")
         try:
             header = msgspec.json.decode(first, type=EventLogHeader)
@@ -195,7 +195,7 @@ class EventLines:
 
     def _unpacked_chunks(self) -> Iterator[bytes | None]:
         """Yield the decompressed data, and None for each damaged part."""
-        data, left, place = self._packed, MAX_UNPACKED_BYTES, 0
+        data, left, place = self._compressed_data, MAX_UNPACKED_BYTES, 0
         while 0 <= place < len(data):
             member = _GzipMember(data, place)
             for piece in member:
@@ -206,9 +206,9 @@ class EventLines:
                 yield piece
             if member.damaged:
                 yield None
-                place = data.find(_MAGIC, place + 1)
+                place = data.find(_GZIP_MAGIC, place + 1)
                 while 0 <= place < len(data) and not _GzipMember(data, place).has_valid_start:
-                    place = data.find(_MAGIC, place + 1)
+                    place = data.find(_GZIP_MAGIC, place + 1)
             else:
                 place, self.truncated = member.end, member.truncated
 

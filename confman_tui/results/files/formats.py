@@ -26,7 +26,7 @@ INVALID_DOCUMENT_ERRORS = (
     RecursionError,
 )
 _MAX_FILE_BYTES = 32 * 1024 * 1024
-_MAX_NUMBER = 1e15
+_MAX_PLAUSIBLE_NUMBER = 1e15
 _T = TypeVar("_T")
 
 
@@ -91,16 +91,16 @@ def _check_numbers(value: Any) -> None:
     for item in items:
         kind = type(item)
         if kind is int:
-            if not 0 <= item <= _MAX_NUMBER:
+            if not 0 <= item <= _MAX_PLAUSIBLE_NUMBER:
                 raise ValueError("no count that this program could have written")
         elif kind is float:
-            if not abs(item) <= _MAX_NUMBER:
+            if not abs(item) <= _MAX_PLAUSIBLE_NUMBER:
                 raise ValueError("no number that this program could have written")
         elif kind in (dict, list, tuple):
             items += item.values() if kind is dict else item
 
 
-def is_other_document(error: BaseException) -> bool:
+def is_wrong_schema_error(error: BaseException) -> bool:
     """Return whether a parsing error is about missing or mistyped fields, which suggests another kind of file."""
     if isinstance(error, msgspec.ValidationError):
         # msgspec distinguishes the two in its text only

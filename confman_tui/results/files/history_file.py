@@ -19,12 +19,12 @@ from confman_tui.history.log import MAX_SAVED_OPERATIONS, RECORD, OperationLog
 from confman_tui.history.operation import Kind
 from confman_tui.results.files.output_folder import ResultsError, replacing
 
-HISTORY = "history.bin.gz"
-CHECK = "history"
+HISTORY_FILE_NAME = "history.bin.gz"
+HISTORY_CHECK = "history"
 """The check name under which a missing, damaged or truncated history is reported."""
-_FORMAT = 1
+_FORMAT_VERSION = 1
 _MAX_HEADER_BYTES = 64 * 1024**2
-_LATEST_TIME = 1e11
+_MAX_PLAUSIBLE_TIMESTAMP = 1e11
 
 
 class _Version(msgspec.Struct):
@@ -63,16 +63,16 @@ class SavedHistory:
 
 def truncation_finding(status: FindingStatus) -> Finding:
     summary = f"truncated at {MAX_SAVED_OPERATIONS:,} operations, so the run can't be checked again in full"
-    return Finding(CHECK, status, summary, metrics={"saved": MAX_SAVED_OPERATIONS})
+    return Finding(HISTORY_CHECK, status, summary, metrics={"saved": MAX_SAVED_OPERATIONS})
 
 
 def save_history(folder: Path, history: RunHistory) -> bool:
     """Write the file; returns whether all operations fitted. Raises ResultsError."""
-    log, parts = history.log, list(_parts(history.log))
+    log, parts = history.log, list(_parts_within_limit(history.log))
     faults = [(one.kind, one.node, one.at) for one in history.faults]
     run = (history.system, history.started, history.ended, faults, list(history.leaders_lost))
-    header = _Header(_FORMAT, *run, list(log.nodes), list(log.prefixes), list(log.keys), parts)
-    with replacing(folder / HISTORY) as stream, gzip.GzipFile("", "wb", 1, stream.buffer) as file:
+    header = _Header(_FORMAT_VERSION, *run, list(log.nodes), list(log.prefixes), list(log.keys), parts)
+    with replacing(folder / HISTORY_FILE_NAME) as stream, gzip.GzipFile("", "wb", 1, stream.buffer) as file:
         file.write(msgspec.json.encode(header) + b"\n")
         for part in parts:
             left = part.saved * RECORD.size
@@ -82,7 +82,7 @@ def save_history(folder: Path, history: RunHistory) -> bool:
     return all(part.saved == part.operations for part in parts)
 
 
-def _parts(log: OperationLog) -> Iterator[_Part]:
+def _parts_within_limit(log: OperationLog) -> Iterator[_Part]:
     """Decide how many operations of each section to save: small ones stay whole, and large ones share the rest."""
     sizes = sorted((sum(map(len, chunks)) // RECORD.size, part) for part, chunks in log.parts.items())
     room = MAX_SAVED_OPERATIONS
@@ -94,13 +94,13 @@ def _parts(log: OperationLog) -> Iterator[_Part]:
 
 def read_history(folder: Path) -> SavedHistory:
     """Read the history of a saved run; raises ResultsError if it has none, or a damaged one."""
-    path = folder / HISTORY
+    path = folder / HISTORY_FILE_NAME
     if not path.is_file():
         raise ResultsError("the run has no history: only finished scenarios and drills have one, since version 0.3.0")
     try:
         with gzip.open(path) as file:
             line = file.readline(_MAX_HEADER_BYTES)
-            if msgspec.json.decode(line, type=_Version).format != _FORMAT:
+            if msgspec.json.decode(line, type=_Version).format != _FORMAT_VERSION:
                 raise ResultsError(f"{path} was written by a newer version of confman-tui")
             header = msgspec.json.decode(line, type=_Header)
             log = _read_log(header, file)
@@ -123,6 +123,6 @@ def _read_log(header: _Header, file: gzip.GzipFile) -> OperationLog:
     # reading to the end verifies the checksum
     if file.read(1) or len(log) != total:
         raise ValueError("its length is not that in its header")
-    if sum(abs(one.start) + abs(one.end) < _LATEST_TIME for one in log.of(*Kind)) != total:
+    if sum(abs(one.start) + abs(one.end) < _MAX_PLAUSIBLE_TIMESTAMP for one in log.of(*Kind)) != total:
         raise ValueError("operations of an unknown kind or time")
     return log

@@ -12,13 +12,13 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.model import ScenarioResult
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
 
-SUFFIX = "_stats.csv"
+STATS_FILE_SUFFIX = "_stats.csv"
 _REQUIRED_COLUMNS = ("Type", "Name", "Request Count", "Failure Count", "Requests/s", "Max Response Time")
 _READ_AND_WRITE_METHODS = (
     ("HEAD", "OPTIONS", *map(str.upper, READ_KINDS)),
     ("POST", "PATCH", *map(str.upper, WRITE_KINDS)),
 )
-_TOTAL = "aggregated"
+_TOTAL_ROW_NAME = "aggregated"
 _MAX_FILE_BYTES = 4 * 1024 * 1024
 _MAX_NUMBER = 1e15
 
@@ -30,7 +30,7 @@ def read_stats(path: Path, tier: str, scenario: str) -> ScenarioResult:
         if path.stat().st_size > _MAX_FILE_BYTES:
             raise ResultsError(f"{path} is larger than any statistics of Locust")
         rows = list(read_table(path.read_bytes(), _REQUIRED_COLUMNS))
-        total = next((row for row in rows if (row["Name"] or "").casefold() == _TOTAL), None)
+        total = next((row for row in rows if (row["Name"] or "").casefold() == _TOTAL_ROW_NAME), None)
         if total is None:
             raise ValueError("has no row Aggregated, so it is not complete")
         return _build_result(path, tier, scenario, total, [row for row in rows if row is not total])

@@ -16,7 +16,7 @@ def metrics_document(found: NodeMetrics) -> dict[str, Any]:
     """Serialize a node's metrics. Durations are in ms, and None for operations that never occurred."""
     activity = found.activity
     document = {"node": found.node, **to_json(activity, 3)}
-    for name in _durations(activity):
+    for name in _duration_field_names(activity):
         durations: Durations = getattr(activity, name)
         document[name] = {**document[name], "mean_ms": rounded(durations.mean_ms, 3)} if durations.count else None
     return {**document, "since": iso(activity.since, "microseconds"), "until": iso(activity.until, "microseconds")}
@@ -28,5 +28,5 @@ def metrics_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     return {"node": document["node"], "activity": {**activity, **times}}
 
 
-def _durations(activity: NodeActivity) -> list[str]:
+def _duration_field_names(activity: NodeActivity) -> list[str]:
     return [item.name for item in fields(activity) if isinstance(getattr(activity, item.name), Durations)]

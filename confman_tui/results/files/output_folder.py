@@ -17,9 +17,9 @@ from typing import TextIO
 from confman_tui.core.errors import UsageError
 from confman_tui.core.processes import exists
 
-_STAGING = ".confman-tui-"
-_PARTIAL = ".part"
-_TEST_CONTENT = b"confman-tui\n" * 512
+_SCRATCH_PREFIX = ".confman-tui-"
+_PARTIAL_SUFFIX = ".part"
+_WRITE_TEST_CONTENT = b"confman-tui\n" * 512
 
 
 class ResultsError(UsageError):
@@ -56,8 +56,8 @@ def check_writable(directory: Path) -> None:
         if directory.exists() and not directory.is_dir():
             raise ResultsError(f"--output-dir: {directory} is a file; it must be a folder")
         directory.mkdir(parents=True, exist_ok=True)
-        with tempfile.NamedTemporaryFile(dir=directory, prefix=_STAGING) as trial:
-            trial.write(_TEST_CONTENT)
+        with tempfile.NamedTemporaryFile(dir=directory, prefix=_SCRATCH_PREFIX) as trial:
+            trial.write(_WRITE_TEST_CONTENT)
             trial.flush()
             os.fsync(trial.fileno())
     except OSError as error:
@@ -67,11 +67,11 @@ def check_writable(directory: Path) -> None:
 
 def _remove_leftovers(directory: Path) -> None:
     """Remove the staging folders and half-written files of processes that are gone."""
-    for left in directory.glob(f"{_STAGING}*"):
-        if left.is_dir() and _process_is_gone(left.name.removeprefix(_STAGING)):
+    for left in directory.glob(f"{_SCRATCH_PREFIX}*"):
+        if left.is_dir() and _process_is_gone(left.name.removeprefix(_SCRATCH_PREFIX)):
             shutil.rmtree(left, ignore_errors=True)
-    for left in directory.glob(f".*{_PARTIAL}"):
-        if _process_is_gone(left.name.removesuffix(_PARTIAL).rpartition(".")[2]):
+    for left in directory.glob(f".*{_PARTIAL_SUFFIX}"):
+        if _process_is_gone(left.name.removesuffix(_PARTIAL_SUFFIX).rpartition(".")[2]):
             with contextlib.suppress(OSError):
                 left.unlink()
 
@@ -82,7 +82,7 @@ def _process_is_gone(pid: str) -> bool:
 
 def partial_of(path: Path) -> Path:
     """Return the temporary path under which this process writes the file."""
-    return path.with_name(f".{path.name}.{os.getpid()}{_PARTIAL}")
+    return path.with_name(f".{path.name}.{os.getpid()}{_PARTIAL_SUFFIX}")
 
 
 def sync_file(path: Path) -> None:
@@ -154,7 +154,7 @@ def remove(path: Path) -> None:
 
 def scratch_folder(directory: Path) -> Path:
     """Return the path of this process's hidden folder, which the next start removes if this process is killed."""
-    return directory / f"{_STAGING}{os.getpid()}"
+    return directory / f"{_SCRATCH_PREFIX}{os.getpid()}"
 
 
 def publish(files: Mapping[Path, Path]) -> tuple[Path, ...]:

@@ -72,29 +72,31 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "read_rps": _per_second(outcome.reads_ok, result),
         "write_rps": _per_second(outcome.writes_ok, result),
         "workload": result.workload,
-        "operations": _operations(result, outcome.operations.items()),
-        "named_requests": [{"name": name, **part} for name, part in _operations(result, outcome.named.items()).items()],
+        "operations": _operations_document(result, outcome.operations.items()),
+        "named_requests": [
+            {"name": name, **part} for name, part in _operations_document(result, outcome.named.items()).items()
+        ],
         "p90_us": outcome.p90_us,
         "p9999_us": outcome.p9999_us,
         "per_node": dict(outcome.per_node),
         "reads": to_json(result.reads),
-        "by_node": _by_node(result),
+        "by_node": _per_node_documents(result),
         "redirected": outcome.redirected,
         "redirect_p50_us": outcome.redirect_p50_us,
         "redirect_max_us": outcome.redirect_max_us,
-        **_open_loop(result),
+        **_open_loop_document(result),
         "error_texts": dict(outcome.error_texts),
         "start": iso(outcome.started, "microseconds"),
         "end": iso(outcome.ended, "microseconds"),
         "stopped_early": outcome.stopped_early,
         "invalid": outcome.invalid or None,
         "note": result.note,
-        "opening": _first_seconds(result),
-        **_repeats(result),
+        "opening": _first_seconds_document(result),
+        **_repeats_document(result),
         "run_id": result.run_id,
         "generator_bound": _with_iso_time(result.generator_bound, "since"),
-        "generator": _generator(result.generator),
-        "watch": _monitoring(result.watch),
+        "generator": _generator_document(result.generator),
+        "watch": _monitoring_document(result.watch),
         "node_metrics": [metrics_document(node) for node in result.node_metrics],
         "thresholds": to_json(result.thresholds),
         **verdict_document(result),
@@ -143,7 +145,9 @@ def _per_second(count: int, result: ScenarioResult) -> float | None:
     return rounded(count / seconds, 3) if seconds > 0 else 0.0
 
 
-def _operations(result: ScenarioResult, parts: Iterable[tuple[str, OperationOutcome]]) -> dict[str, dict[str, Any]]:
+def _operations_document(
+    result: ScenarioResult, parts: Iterable[tuple[str, OperationOutcome]]
+) -> dict[str, dict[str, Any]]:
     return {
         str(kind): {
             "requests": part.requests,
@@ -154,7 +158,7 @@ def _operations(result: ScenarioResult, parts: Iterable[tuple[str, OperationOutc
     }
 
 
-def _by_node(result: ScenarioResult) -> list[dict[str, Any]]:
+def _per_node_documents(result: ScenarioResult) -> list[dict[str, Any]]:
     """Serialize each node's request metrics. A redirected request counts for the node that it was first sent to."""
     return [
         {
@@ -181,7 +185,7 @@ def _node_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     return {**document, "reads_ok": reads_ok, "writes_ok": writes_ok}
 
 
-def _open_loop(result: ScenarioResult) -> dict[str, Any]:
+def _open_loop_document(result: ScenarioResult) -> dict[str, Any]:
     """Serialize the open-loop fields. ``uncorrected`` latencies count from the actual, not scheduled, send time."""
     outcome = result.outcome
     uncorrected = to_json(outcome.uncorrected)
@@ -198,7 +202,7 @@ def _open_loop(result: ScenarioResult) -> dict[str, Any]:
     }
 
 
-def _first_seconds(result: ScenarioResult) -> dict[str, Any] | None:
+def _first_seconds_document(result: ScenarioResult) -> dict[str, Any] | None:
     """Serialize the metrics of the run's first seconds, and whether they differ from the rest; None for a short run."""
     first = result.outcome.opening
     if first is None:
@@ -213,7 +217,7 @@ def _first_seconds_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     return {**document, "ok": max(0, document["requests"] - document["failures"])}
 
 
-def _repeats(result: ScenarioResult) -> dict[str, Any]:
+def _repeats_document(result: ScenarioResult) -> dict[str, Any]:
     """Serialize the repeats, statistics over the completed ones, and the comparison with the previous run."""
     comparison = None
     if result.comparison is not None:
@@ -243,7 +247,7 @@ def _comparison_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     return {**document, "kept_at": from_iso(document["kept_at"])}
 
 
-def _generator(use: GeneratorUse | None) -> dict[str, Any] | None:
+def _generator_document(use: GeneratorUse | None) -> dict[str, Any] | None:
     """Serialize the generator's gauges: CPU in cores (``machine_cpu`` as a share of all cores), lags in ms."""
     if use is None:
         return None
@@ -255,7 +259,7 @@ def _generator_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     return {**document, "gauges": {name: document[name] for name in GAUGES if document.get(name) is not None}}
 
 
-def _monitoring(use: WatchUse | None) -> dict[str, Any] | None:
+def _monitoring_document(use: WatchUse | None) -> dict[str, Any] | None:
     if use is None:
         return None
     probe_s = use.pace.probe_s

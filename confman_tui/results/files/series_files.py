@@ -44,9 +44,9 @@ def series_document(series: RunSeries) -> dict[str, Any]:
         "step_s": rounded(series.step_s, 3),
         "wanted": list(series.wanted),
         "stopped_early": series.stopped_early,
-        **(_capacity(series.capacity) if series.capacity is not None else {}),
-        "knee": _knee(series),
-        "slopes": _slopes(series) if series.kind is SeriesKind.ENTRIES else {},
+        **(_capacity_document(series.capacity) if series.capacity is not None else {}),
+        "knee": _throughput_knee_document(series),
+        "slopes": _latency_slopes_document(series) if series.kind is SeriesKind.ENTRIES else {},
         "verdict": "; ".join(series_metric_texts(series)),
         **verdict_document(series),
         "points": [
@@ -58,7 +58,7 @@ def series_document(series: RunSeries) -> dict[str, Any]:
     }
 
 
-def _capacity(found: Capacity) -> dict[str, Any]:
+def _capacity_document(found: Capacity) -> dict[str, Any]:
     details = {
         "objective": found.objective,
         "unit": found.unit,
@@ -72,7 +72,7 @@ def _capacity(found: Capacity) -> dict[str, Any]:
     return {"capacity_rps": found.rps, "capacity": details}
 
 
-def _knee(series: RunSeries) -> dict[str, Any] | None:
+def _throughput_knee_document(series: RunSeries) -> dict[str, Any] | None:
     knee = knee_of(series)
     if knee is None:
         return None
@@ -80,7 +80,7 @@ def _knee(series: RunSeries) -> dict[str, Any] | None:
     return {"value": knee.value, "rps": rounded(rps, 3), "p99_us": rounded(p99_us, 1)}
 
 
-def _slopes(series: RunSeries) -> dict[str, Any]:
+def _latency_slopes_document(series: RunSeries) -> dict[str, Any]:
     slopes: dict[str, Any] = {}
     for name in series.scenarios:
         slopes[name] = {"p50": None, "p99": None}

@@ -12,7 +12,7 @@ from typing import Any
 from confman_tui import __version__
 from confman_tui.results.files.election_files import write_elections, write_lost, write_verification
 from confman_tui.results.files.environment import cluster_document, environment_document
-from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, is_other_document, read_json, write_json
+from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, is_wrong_schema_error, read_json, write_json
 from confman_tui.results.files.output_folder import LeftOutError, path_of
 from confman_tui.results.files.reads_files import write_reads
 from confman_tui.results.files.recovery_files import write_recoveries
@@ -97,5 +97,5 @@ def read_summary(path: Path) -> tuple[ScenarioResult, dict[str, Any]]:
         if isinstance(error, (json.JSONDecodeError, UnicodeDecodeError)):
             why = "is broken"
         else:
-            why = "is not a summary of confman-tui" if is_other_document(error) else "contains invalid values"
+            why = "is not a summary of confman-tui" if is_wrong_schema_error(error) else "contains invalid values"
         raise LeftOutError(f"{path} {why}") from error

@@ -16,26 +16,26 @@ from confman_tui.load.metrics.generator_use import gauges_of
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.results.files.output_folder import os_error_text
-from confman_tui.results.formatting import iso, short_node
+from confman_tui.results.formatting import iso, node_display_name
 from confman_tui.settings.fault_kinds import format_fault
 
-_BEFORE_CAUSES = ("time", "users", "ok", "reads_ok", "writes_ok", "warmup")
-_AFTER_CAUSES = (
+_COLUMNS_BEFORE_FAILURE_COUNTS = ("time", "users", "ok", "reads_ok", "writes_ok", "warmup")
+_COLUMNS_AFTER_FAILURE_COUNTS = (
     *("p50_us", "p95_us", "p99_us", "max_us", "leader", "term", "without_writes", "marks"),
     *("in_flight", "oldest_in_flight_s", "engine_cpu", "hub_lag_ms"),
 )
-_OPEN_LOOP = (
+_OPEN_LOOP_COLUMNS = (
     *("rate", "uncorrected_p50_us", "uncorrected_p99_us", "uncorrected_max_us", "not_started", "schedule_lag_ms"),
 )
 """These columns are empty in a closed-loop run."""
-_GENERATOR = (
+_GENERATOR_COLUMNS = (
     *("engine_wait", "machine_cpu", "program_cpu", "worker_cpu_max", "worker_wait_max"),
     *("conductor_lag_ms", "screen_lag_ms"),
 )
 """The load generator's CPU use and lags. A cell is empty if its value is unknown."""
 
 
-_NODE_METRICS = (
+_NODE_METRIC_COLUMNS = (
     *("heartbeat_ms", "heartbeat_max_ms", "flush_ms", "flush_max_ms"),
     *("to_candidate", "to_leader", "to_follower", "pre_votes", "log_cut_bytes"),
     *("heartbeat_p99_ms", "flush_p99_ms"),
@@ -46,9 +46,21 @@ since the previous scrape, ``…_max_ms`` is an upper bound of the maximum, and 
 
 def _columns(nodes: Sequence[str]) -> list[str]:
     causes = [f"failed_{cause}" for cause in Cause]
-    states, sent, cpu = ([f"{metric} {short_node(node)}" for node in nodes] for metric in ("state", "sent", "cpu"))
-    metrics = [f"{metric} {short_node(node)}" for metric in _NODE_METRICS for node in nodes]
-    return [*_BEFORE_CAUSES, *causes, *_AFTER_CAUSES, *_OPEN_LOOP, *states, *sent, *_GENERATOR, *cpu, *metrics]
+    states, sent, cpu = (
+        [f"{metric} {node_display_name(node)}" for node in nodes] for metric in ("state", "sent", "cpu")
+    )
+    metrics = [f"{metric} {node_display_name(node)}" for metric in _NODE_METRIC_COLUMNS for node in nodes]
+    return [
+        *_COLUMNS_BEFORE_FAILURE_COUNTS,
+        *causes,
+        *_COLUMNS_AFTER_FAILURE_COUNTS,
+        *_OPEN_LOOP_COLUMNS,
+        *states,
+        *sent,
+        *_GENERATOR_COLUMNS,
+        *cpu,
+        *metrics,
+    ]
 
 
 class TimelineWriter:
@@ -59,13 +71,13 @@ class TimelineWriter:
         self.path = path
         self.trouble = ""
         """The write error; empty if there was none."""
-        self._partial = path.with_name(path.name + ".part")
+        self._partial_path = path.with_name(path.name + ".part")
         self._nodes = tuple(nodes)
         self._columns = _columns(nodes)
         self._first_row_start: float | None = None
         self._stream: io.TextIOBase | None = None
         try:
-            self._stream = self._partial.open("w", encoding="utf-8", newline="")
+            self._stream = self._partial_path.open("w", encoding="utf-8", newline="")
         except OSError as error:
             self._give_up(error)
         self._write(self._columns)
@@ -100,19 +112,21 @@ class TimelineWriter:
             "oldest_in_flight_s": f"{sample.oldest_in_flight_s:.3f}",
             "engine_cpu": f"{sample.engine_cpu:.3f}",
             "hub_lag_ms": f"{sample.hub_lag_s * 1000:.2f}",
-            **{f"sent {short_node(node)}": sample.per_node.get(node, 0) for node in self._nodes},
-            **_open_loop(sample),
+            **{f"sent {node_display_name(node)}": sample.per_node.get(node, 0) for node in self._nodes},
+            **_open_loop_cells(sample),
         }
         if view is not None:
-            states = {f"state {short_node(node.node)}": node.state for node in view.nodes}
+            states = {f"state {node_display_name(node.node)}": node.state for node in view.nodes}
             cells.update(states, leader=view.leader, term=view.term)
         gauges = gauges_of(sample, generator)
-        cells.update({name: _format_gauge(name, gauges[name]) for name in _GENERATOR})
+        cells.update({name: _format_gauge(name, gauges[name]) for name in _GENERATOR_COLUMNS})
         if generator is not None:
             cpu = generator.node_cpu.items()
-            cells.update({f"cpu {short_node(node)}": _format_gauge("cpu", share) for node, share in cpu})
+            cells.update({f"cpu {node_display_name(node)}": _format_gauge("cpu", share) for node, share in cpu})
         for node, activity in (metrics or {}).items():
-            cells.update({f"{metric} {short_node(node)}": value for metric, value in _node_cells(activity).items()})
+            cells.update(
+                {f"{metric} {node_display_name(node)}": value for metric, value in _node_cells(activity).items()}
+            )
         self._write([cells.get(name) for name in self._columns])
 
     def _write(self, row: Sequence[object]) -> None:
@@ -128,15 +142,15 @@ class TimelineWriter:
 
     def _give_up(self, error: OSError) -> None:
         self.trouble = f"{self.path} can't be written: {os_error_text(error)}"
-        self._drop()
+        self._close_and_delete()
 
-    def _drop(self) -> None:
+    def _close_and_delete(self) -> None:
         stream, self._stream = self._stream, None
         with contextlib.suppress(OSError):
             if stream is not None:
                 stream.close()
         with contextlib.suppress(OSError):
-            self._partial.unlink()
+            self._partial_path.unlink()
 
     def close(self) -> Path | None:
         """Rename the file and return its path; None after a write error or if already closed."""
@@ -146,7 +160,7 @@ class TimelineWriter:
         try:
             os.fsync(stream.fileno())
             stream.close()
-            self._partial.replace(self.path)
+            self._partial_path.replace(self.path)
         except OSError as error:
             self._give_up(error)
             return None
@@ -154,7 +168,7 @@ class TimelineWriter:
         return self.path
 
     def discard(self) -> None:
-        self._drop()
+        self._close_and_delete()
 
 
 def _node_cells(activity: NodeActivity) -> dict[str, object]:
@@ -172,7 +186,7 @@ def _node_cells(activity: NodeActivity) -> dict[str, object]:
     return cells
 
 
-def _open_loop(sample: SecondSample) -> dict[str, object]:
+def _open_loop_cells(sample: SecondSample) -> dict[str, object]:
     if sample.rate is None:
         return {}
     return {
@@ -198,8 +212,8 @@ def generator_bound_mark(bound: GeneratorBound) -> str:
 
 
 def fault_mark(fault: Fault) -> str:
-    peer = fault.peer and short_node(fault.peer)
-    return f"{format_fault(fault.kind, short_node(fault.node), fault.amount, peer)} ({fault.by})"
+    peer = fault.peer and node_display_name(fault.peer)
+    return f"{format_fault(fault.kind, node_display_name(fault.node), fault.amount, peer)} ({fault.by})"
 
 
 def downtime_mark(window: WriteWindow) -> str:
@@ -211,4 +225,4 @@ def downtime_mark(window: WriteWindow) -> str:
 def election_mark(election: Election) -> str:
     again = " again" if election.stalled else ""
     term = "" if election.term_after is None else f", term {election.term_after}"
-    return f"leader {short_node(election.new_leader)}{again}{term}"
+    return f"leader {node_display_name(election.new_leader)}{again}{term}"

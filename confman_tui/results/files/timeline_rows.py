@@ -25,8 +25,8 @@ _COLUMNS = (
     *("users", "reads_ok", "writes_ok", "warmup", *(f"failed_{cause}" for cause in Cause)),
     *("p50_us", "p95_us", "max_us", "leader", "term", "without_writes", "marks", "rate"),
 )
-_STATE = "state "
-_MAX_ROW_S = 3600.0
+_STATE_COLUMN_PREFIX = "state "
+_MAX_GAP_BETWEEN_ROWS_S = 3600.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -104,16 +104,16 @@ def _timeline(table: Iterable[Row], end: float | None) -> Timeline:
         except INVALID_DOCUMENT_ERRORS:
             skipped += 1
             continue
-        if rows and not 0 < row.at - rows[-1].at < _MAX_ROW_S:
+        if rows and not 0 < row.at - rows[-1].at < _MAX_GAP_BETWEEN_ROWS_S:
             skipped += 1
             continue
         rows.append(row)
         if len(rows) == MAX_ROWS:
             break
-    return Timeline(_with_lengths(rows, end), skipped)
+    return Timeline(_with_durations(rows, end), skipped)
 
 
-def _with_lengths(rows: list[TimelineRow], end: float | None) -> tuple[TimelineRow, ...]:
+def _with_durations(rows: list[TimelineRow], end: float | None) -> tuple[TimelineRow, ...]:
     if not rows:
         return ()
     last = rows[-1]
@@ -137,9 +137,9 @@ def _row(cells: Row) -> TimelineRow:
 
     failed = {cause: count for cause in Cause if (count := number(f"failed_{cause}"))}
     states = {
-        one_line(name[len(_STATE) :], 60): NodeState(text.lower())
+        one_line(name[len(_STATE_COLUMN_PREFIX) :], 60): NodeState(text.lower())
         for name, text in cells.items()
-        if name.lower().startswith(_STATE) and text
+        if name.lower().startswith(_STATE_COLUMN_PREFIX) and text
     }
     marks = tuple(one_line(mark) for mark in (cells.get("marks") or "").split("; ") if mark)
     rate = float(cells.get("rate") or 0.0)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
-from confman_tui.results.comparison.metrics import STALL
+from confman_tui.results.comparison.metrics import CLIENT_STALL
 from confman_tui.results.comparison.model import ComparisonUnit, MetricComparison, RunComparison, Side, SignificanceTest
 from confman_tui.results.comparison.text import DISPLAY_UNITS, format_value
 from confman_tui.results.formatting import one_line
@@ -12,9 +12,9 @@ from confman_tui.results.graphs.model import Axis, Graph, Line
 from confman_tui.results.graphs.of_latency import histogram_graph, percentile_graph
 from confman_tui.results.latencies import Latencies
 
-_GRAPHED = ("without_writes_s", STALL.name, "capacity_rps")
+_BAR_GRAPH_METRICS = ("without_writes_s", CLIENT_STALL.name, "capacity_rps")
 """The metrics that get a bar for each run or round, in order."""
-_GRAPHED_IF_REPEATED = ("rps", "p99_us", "reads_p99_us", "writes_p99_us")
+_BAR_GRAPH_METRICS_IF_REPEATED = ("rps", "p99_us", "reads_p99_us", "writes_p99_us")
 
 
 def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
@@ -22,7 +22,7 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
     sides = [("before", "old", comparison.old), ("after", "new", comparison.new)]
     sides = [(role, one_line(f"{word}: {side.label}" if side.label else word, 40), side) for role, word, side in sides]
     is_drill = comparison.old.sample_kind == "round"
-    names = _GRAPHED + _GRAPHED_IF_REPEATED * (max(comparison.old.runs, comparison.new.runs) > 1)
+    names = _BAR_GRAPH_METRICS + _BAR_GRAPH_METRICS_IF_REPEATED * (max(comparison.old.runs, comparison.new.runs) > 1)
     bars = [
         _bar_graph(one, sides)
         for one in filter(None, map(comparison.metric, names))

@@ -23,7 +23,7 @@ from confman_tui.history.operation import READ_BACK, Kind, Operation
 from confman_tui.results.files.formats import to_json
 from confman_tui.results.files.history_file import read_history
 from confman_tui.results.files.output_folder import os_error_text, replacing
-from confman_tui.results.formatting import one_line, wrapped
+from confman_tui.results.formatting import one_line, wrap_for_terminal
 from confman_tui.results.offline.saved_run import check_saved
 from confman_tui.results.store.families import SERIES_KINDS
 from confman_tui.results.store.run_store import RunStore
@@ -32,7 +32,7 @@ from confman_tui.results.tables.findings import GLYPHS, finding_line
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.settings import Settings
 
-_STDIO = "-"
+_STDIO_ARGUMENT = "-"
 _JSON_SAFE_MASK = (1 << 53) - 1
 """Hashes of written values are masked to 53 bits, so that every JSON parser reads them exactly."""
 
@@ -42,7 +42,7 @@ def run_check(settings: Settings) -> tuple[str, int]:
     if len(settings.words) != 1:
         raise UsageError("check takes one saved run (an ID, latest or a directory) or one history file")
     word = settings.words[0]
-    checked = _check(word, RunStore(settings.output_dir))
+    checked = _check_run_or_file(word, RunStore(settings.output_dir))
     verdict = verdict_from_reasons(filter(None, (one.reason for findings in checked.values() for one in findings)))
     if settings.json:
         rows = [{"source": name, **to_json(one)} for name, findings in checked.items() for one in findings]
@@ -52,24 +52,26 @@ def run_check(settings: Settings) -> tuple[str, int]:
     for name, findings in checked.items():
         lines.append(one_line(name, 300))
         for one in findings:
-            lines.append(wrapped(f"{GLYPHS[one.status]} {finding_line(one)}"))
-            lines += [f"  {wrapped(one_line(note, 600), 98)}" for note in one.evidence.notes]
+            lines.append(wrap_for_terminal(f"{GLYPHS[one.status]} {finding_line(one)}"))
+            lines += [f"  {wrap_for_terminal(one_line(note, 600), 98)}" for note in one.evidence.notes]
             lines += [f"  {line}" for line, _ in axis_lines(one.evidence, 98)]
     return "\n".join(lines), verdict.exit_code
 
 
-def _check(word: str, store: RunStore) -> dict[str, list[Finding]]:
+def _check_run_or_file(word: str, store: RunStore) -> dict[str, list[Finding]]:
     # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
     exists, is_folder = os.path.exists, os.path.isdir
-    if word == _STDIO or (not is_folder(word) and (exists(word) or "/" in word or word.endswith((".jsonl", ".json")))):
-        return {word: [check_linearizable(_parse(word))]}
+    if word == _STDIO_ARGUMENT or (
+        not is_folder(word) and (exists(word) or "/" in word or word.endswith((".jsonl", ".json")))
+    ):
+        return {word: [check_linearizable(_parse_history_file(word))]}
     return check_saved(store, store.find(word))
 
 
-def _parse(word: str) -> ParsedHistory:
+def _parse_history_file(word: str) -> ParsedHistory:
     name = one_line(word, 300)
     try:
-        with os.fdopen(os.dup(0), "rb") if word == _STDIO else Path(word).open("rb") as file:
+        with os.fdopen(os.dup(0), "rb") if word == _STDIO_ARGUMENT else Path(word).open("rb") as file:
             parsed = ParsedHistory(iter(partial(file.readline, MAX_LINE_BYTES + 1), b""))
     except OSError as error:
         raise UsageError(f"{name} can't be read: {os_error_text(error)}") from None
@@ -96,7 +98,7 @@ def export_history(settings: Settings) -> tuple[str, int]:
     if saved.truncated:
         left_out = one_line(", ".join(sorted(saved.truncated)), 300)
         sys.stderr.write(f"confman-tui: the history was truncated, so the export lacks {left_out}\n")
-    if settings.output is None or settings.output == Path(_STDIO):
+    if settings.output is None or settings.output == Path(_STDIO_ARGUMENT):
         return "\n".join(jepsen_lines(operations)), EXIT_OK
     with replacing(settings.output) as stream:
         stream.writelines(f"{line}\n" for line in jepsen_lines(operations))

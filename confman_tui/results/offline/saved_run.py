@@ -10,7 +10,7 @@ from confman_tui.checks.durability.read_back import verify_again
 from confman_tui.checks.reads.finding import check_reads
 from confman_tui.checks.registry import run_checks
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.results.files.history_file import CHECK, SavedHistory, read_history, truncation_finding
+from confman_tui.results.files.history_file import HISTORY_CHECK, SavedHistory, read_history, truncation_finding
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import ScenarioResult
@@ -32,7 +32,7 @@ def _check_one(run: StoredRun) -> list[Finding]:
         if result is None:
             raise ResultsError("the run has no summary, which names the nodes that were read")
     except ResultsError as error:
-        findings = [Finding(CHECK, FindingStatus.INCONCLUSIVE, str(error))]
+        findings = [Finding(HISTORY_CHECK, FindingStatus.INCONCLUSIVE, str(error))]
     else:
         findings = _check_history(saved, result)
     # what failed or was inconclusive stays so if it can't be checked again
@@ -54,4 +54,4 @@ def _check_history(saved: SavedHistory, result: ScenarioResult) -> list[Finding]
     # in part of a history, a missing operation would look like a violation
     findings += [truncation_finding(FindingStatus.INCONCLUSIVE)] if saved.truncated else run_checks(history)
     nothing = "nothing to check: the run wrote nothing, and --check-reads was off"
-    return findings or [Finding(CHECK, FindingStatus.INCONCLUSIVE, nothing)]
+    return findings or [Finding(HISTORY_CHECK, FindingStatus.INCONCLUSIVE, nothing)]

@@ -9,7 +9,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import clock_time, milliseconds, one_line, per_cent, rate, seconds, three_digits
-from confman_tui.results.headline import TONES, headline, verdict_prefix
+from confman_tui.results.headline import TONE_BY_STATE, headline, verdict_prefix
 from confman_tui.results.model import Outage, RunSeries, ScenarioResult, ThresholdResult
 from confman_tui.results.reports.chart_data import time_chart_data
 from confman_tui.results.reports.conditions import caveats_of, cluster_text, setup_tables, warnings_of
@@ -18,10 +18,15 @@ from confman_tui.results.statistics.repeats import median_of, merge_verification
 from confman_tui.results.tables import run_tables as tables
 from confman_tui.results.tables.drill_table import recovery_table, rounds_table
 from confman_tui.results.tables.election_text import elections_table, incidents_table
-from confman_tui.results.tables.health_tables import health_headline, members_table, seen_findings_table
+from confman_tui.results.tables.health_tables import findings_history_table, health_headline, members_table
 from confman_tui.results.tables.model import NO_TABLE, Table
 from confman_tui.results.tables.operations import operations_table
-from confman_tui.results.tables.series_table import noise_lines, series_metric_texts, step_value_text, steps_table
+from confman_tui.results.tables.series_table import (
+    insignificant_change_lines,
+    series_metric_texts,
+    step_value_text,
+    steps_table,
+)
 from confman_tui.results.timeline.run_timeline import (
     Incident,
     IncidentKind,
@@ -58,18 +63,18 @@ def report_of(data: RunData) -> RunReport:
         label=one_line(data.label, 120),
         about=tuple(text for text in about if text),
         verdict=str(verdict),
-        tone=TONES[verdict.state],
+        tone=TONE_BY_STATE[verdict.state],
         headline=one_line(headline(data.ended) if data.ended is not None else summary, 600),
         facts=_summary_tiles(data, elections, verification),
         warnings=tuple(warnings_of(data)),
-        findings=_timed_findings(data),
+        findings=_findings_with_start_time(data),
         thresholds=tables.thresholds_table(thresholds),
         series=data.series,
         story=chart,
         result=result,
         measured=elections,
         wide_tables=[
-            *filter(None, (*_steps_and_rounds(data), elections_table(elections, name), *_health_tables(data)))
+            *filter(None, (*_series_and_drill_tables(data), elections_table(elections, name), *_health_tables(data)))
         ],
         tables=[
             *filter(None, (happened, tables.verification_table(verification, name), *_metric_tables(result, name)))
@@ -79,7 +84,7 @@ def report_of(data: RunData) -> RunReport:
     )
 
 
-def _timed_findings(data: RunData) -> tuple[Finding, ...]:
+def _findings_with_start_time(data: RunData) -> tuple[Finding, ...]:
     """Return the findings, adding the run's start time to evidence that earlier releases saved without it."""
     found, result = findings_of(data.ended) if data.ended is not None else (), data.result
     if result is None or len(result.repeats) > 1:
@@ -93,12 +98,12 @@ def _health_tables(data: RunData) -> list[Table]:
         return []
     members = members_table(record.latest, "Members at the end")
     members.notes = [health_headline(record.latest)]
-    return [members, seen_findings_table(record)]
+    return [members, findings_history_table(record)]
 
 
-def _steps_and_rounds(data: RunData) -> list[Table]:
+def _series_and_drill_tables(data: RunData) -> list[Table]:
     if (series := data.series) is not None:
-        shape = Table("Analysis", (), (), (*series_metric_texts(series), *noise_lines(series)))
+        shape = Table("Analysis", (), (), (*series_metric_texts(series), *insignificant_change_lines(series)))
         return [*(steps_table(series, name) for name in series.scenarios), *[shape] * (series.capacity is None)]
     return [
         table(data.drill.rounds, data.run_timeline.member_name)
@@ -112,7 +117,7 @@ def _metric_tables(result: ScenarioResult | None, name: NodeNamer) -> list[Table
         return []
     outcome = result.outcome
     failed = tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests)
-    others = (tables.nodes_table(result, name), tables.repeats_table(result), tables.spread_table(result))
+    others = (tables.nodes_table(result, name), tables.repeats_table(result), tables.repeat_statistics_table(result))
     return [operations_table(result), tables.latency_table(result), failed, *others]
 
 
@@ -172,7 +177,7 @@ def _incidents(data: RunData) -> Sequence[Incident]:
 def _summary_tiles(
     data: RunData, elections: tuple[Election, ...], verification: Verification | None
 ) -> tuple[SummaryTile, ...]:
-    speed = _speed_tiles(data.result) if data.result is not None else _capacity_tile(data.series)
+    speed = _throughput_and_latency_tiles(data.result) if data.result is not None else _capacity_tile(data.series)
     gap = max(_outages(data), key=lambda one: one.seconds, default=None)
     many = sum(not election.stalled for election in elections)
     word = f"{many} election{'s' * (many != 1)}" if many else "no election"
@@ -193,7 +198,7 @@ def _summary_tiles(
     return facts if data.result is None else (*facts, _failed_requests_tile(data.result))
 
 
-def _speed_tiles(result: ScenarioResult) -> tuple[SummaryTile, ...]:
+def _throughput_and_latency_tiles(result: ScenarioResult) -> tuple[SummaryTile, ...]:
     outcome = result.outcome
     succeeded = outcome.reads_ok + outcome.writes_ok
     about = f"{succeeded:,} succeeded in {seconds(result.duration_s)}"

@@ -11,14 +11,14 @@ from math import ceil
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState, NodeView
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.results.files.timeline_rows import Timeline, TimelineRow, merge_rows
-from confman_tui.results.formatting import one_line, short_node
+from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.graphs.model import Mark
 from confman_tui.results.model import Outage
 from confman_tui.results.timeline.roles import Roles
 from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, RunTimeline, outage_text
 from confman_tui.results.timeline.track import Track, V
 
-_BEFORE_S = 1.0
+_INCIDENT_LOOKBACK_S = 1.0
 """Incidents up to this long before the first sample are shown, since an outage may begin before the load."""
 MAX_ROWS_DRAWN = 900
 """The most samples drawn, about one per pixel. In longer runs, several seconds are merged into one point."""
@@ -62,7 +62,7 @@ class TimeChartData:
     warmup_s: float
     streams: tuple[StreamSample, ...] = ()
     """The per-second samples of watch events and lease renewals."""
-    name: NodeNamer = short_node
+    name: NodeNamer = node_display_name
     """Returns the display name for a node's endpoint."""
 
 
@@ -76,7 +76,7 @@ def time_chart_data(
     if origin is None or end is None or end <= origin:
         return None
     # a repeated run's result also has the incidents of earlier repeats
-    since = origin - _BEFORE_S
+    since = origin - _INCIDENT_LOOKBACK_S
     gaps = tuple(_downtime_span(outage, origin, end, events.member_name) for outage in outages if outage.start > since)
     writes = [Lane("writes", gaps)] if any(row.writes_ok for row in rows) or gaps else []
     step = max(1, ceil(len(rows) / MAX_ROWS_DRAWN))
@@ -111,7 +111,7 @@ def _lanes(roles: Roles, origin: float, end: float, name_of: NodeNamer) -> Itera
 
     def leads(node: str | None) -> tuple[str, str, str]:
         name = name_of(node)
-        return (node_class(name, names), name, f"{name} leads") if node else ("no-leader", "", "no leader known")
+        return (node_css_class(name, names), name, f"{name} leads") if node else ("no-leader", "", "no leader known")
 
     def was(name: str, value: tuple[NodeState, int | None]) -> tuple[str, str, str]:
         return f"state-{value[0]}", STATE_TEXT[value[0]], f"{name}: {STATE_TEXT[value[0]]}"
@@ -127,5 +127,5 @@ def _downtime_span(outage: Outage, origin: float, end: float, name: NodeNamer) -
     return Span(start_s, end_s, "no-writes", f"{outage.seconds:.2f} s", one_line(outage_text(outage, name), 200))
 
 
-def node_class(name: str, nodes: Sequence[str]) -> str:
+def node_css_class(name: str, nodes: Sequence[str]) -> str:
     return f"node-{nodes.index(name)}" if name in nodes else "node-other"

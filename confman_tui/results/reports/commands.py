@@ -14,7 +14,7 @@ from confman_tui.results.reports.writing import (
     HTML,
     JUNIT,
     MARKDOWN,
-    STEP_SUMMARY,
+    STEP_SUMMARY_VARIABLE,
     append_summary,
     comparison_page,
     report_text,
@@ -36,7 +36,7 @@ def run_report(settings: Settings) -> tuple[str, int]:
         raise UsageError(f"{PROGRAM} {REPORT} takes at most {_MAX_RUNS} runs, not {len(settings.words)}")
     store = RunStore(settings.output_dir)
     format = settings.format or HTML
-    if _names_two_sides(store, settings.words):
+    if _is_comparison_request(store, settings.words):
         old, new = sides_of(store, settings.words)
         runs = (*old, *new)
         if format == JUNIT:
@@ -52,11 +52,11 @@ def run_report(settings: Settings) -> tuple[str, int]:
     elif isinstance(sys.stdout, TextIOWrapper) and not sys.stdout.isatty():
         sys.stdout.reconfigure(encoding="utf-8", errors=sys.stdout.errors)  # as the document says of itself
     if format == MARKDOWN and append_summary(text, os.environ) and settings.output is not None:
-        lines.append(f"report: appended to {STEP_SUMMARY}")
+        lines.append(f"report: appended to {STEP_SUMMARY_VARIABLE}")
     return "\n".join(lines), EXIT_OK
 
 
-def _names_two_sides(store: RunStore, args: Sequence[str]) -> bool:
+def _is_comparison_request(store: RunStore, args: Sequence[str]) -> bool:
     """Return whether the arguments are two labels or ``A..B``, as opposed to a path such as ``../run``."""
     if len(args) == 2:
         return all(map(store.labelled, args))

@@ -7,14 +7,14 @@ from dataclasses import dataclass, replace
 
 from confman_tui.results.comparison.comparability import DifferenceKind, differing_properties
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
-from confman_tui.results.comparison.table import NOT_COMPARABLE, comparison_table
+from confman_tui.results.comparison.table import NOT_COMPARABLE_WARNING, comparison_table
 from confman_tui.results.comparison.text import LEGEND, side_text, summary
 from confman_tui.results.formatting import one_line
-from confman_tui.results.headline import TONES
+from confman_tui.results.headline import TONE_BY_STATE
 from confman_tui.results.tables.model import NO_TABLE, Table, Tone
 from confman_tui.results.verdict import label_of
 
-_KINDS = {
+_DIFFERENCE_KIND_LABELS = {
     DifferenceKind.CLUSTER: "cluster",
     DifferenceKind.BUILD: "build",
     DifferenceKind.LOAD: "load or measurement",
@@ -46,7 +46,9 @@ def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[s
         shown = differed
     warnings = [f"{one.name}: {text}" for one in comparisons for text in one.failures]
     warnings += [
-        f"{one.name}: {NOT_COMPARABLE}: {'; '.join(one.not_comparable)}" for one in comparisons if one.not_comparable
+        f"{one.name}: {NOT_COMPARABLE_WARNING}: {'; '.join(one.not_comparable)}"
+        for one in comparisons
+        if one.not_comparable
     ]
     verdict, tone = _verdict(comparisons)
     titles = {f"{one.old.label} → {one.new.label}" if one.old.label and one.new.label else "" for one in comparisons}
@@ -74,7 +76,7 @@ def _verdict(comparisons: Sequence[RunComparison]) -> tuple[str, Tone]:
 
 def _what_differed(comparison: RunComparison) -> Table:
     found = differing_properties(comparison.old.manifests, comparison.new.manifests)
-    rows = [(name, old, new, _KINDS[role]) for role, name, old, new in found]
+    rows = [(name, old, new, _DIFFERENCE_KIND_LABELS[role]) for role, name, old, new in found]
     tones: list[Tone] = ["warn" if role is DifferenceKind.LOAD else "plain" for role, *_ in found]
     notes = [] if rows else ["Nothing that the runs record: settings, machine, known versions and commit are the same."]
     return Table("What differed", ("", "old", "new", "kind") if rows else (), rows, notes, 4, tones)
@@ -84,6 +86,6 @@ def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
     sides = [pair for one in comparisons for pair in (("old", one.old), ("new", one.new))]
     runs = {run.id: (word, run.figures) for word, side in sides for run in side.manifests}
     rows = [(id, word, label_of(one.state), ", ".join(map(label_of, one.reasons))) for id, (word, one) in runs.items()]
-    by_state = {state.value: tone for state, tone in TONES.items() if tone != "good"}
+    by_state = {state.value: tone for state, tone in TONE_BY_STATE.items() if tone != "good"}
     tones = [by_state.get(one.state, "plain") for _, one in runs.values()]
     return Table("Runs", ("run", "side", "verdict", "why"), rows, LEGEND, 4, tones)

@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
-from confman_tui.results.formatting import one_line, seconds, short_node
+from confman_tui.results.formatting import node_display_name, one_line, seconds
 from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.tables.model import Table
-from confman_tui.results.tables.run_tables import generator_table, run_table
+from confman_tui.results.tables.run_tables import resource_usage_table, run_table
 from confman_tui.results.tables.sentences import (
     first_seconds_line,
     generator_bound_line,
@@ -25,7 +25,7 @@ from confman_tui.results.tables.sentences import (
 )
 
 _LOOPBACK = {"127.0.0.1", "localhost", "::1"}
-_LONG_GAP_S = 0.5
+_MIN_DOWNTIME_FOR_CAVEAT_S = 0.5
 _CONFMAN = "Confman"
 
 
@@ -43,7 +43,7 @@ def nodes_of(data: RunData) -> list[str]:
     return [one_line(node, 120) for node in urls[:9]]
 
 
-def _system(data: RunData) -> str:
+def _system_name_and_version(data: RunData) -> str:
     """Return the system's name and version; Confman for runs that name none."""
     system = section_of(data.document, "cluster").get("system")
     return one_line(system, 40) if isinstance(system, str) and system else _CONFMAN
@@ -53,16 +53,16 @@ def cluster_text(data: RunData) -> str:
     nodes = nodes_of(data)
     count = f"{len(nodes)} node{'s' * (len(nodes) != 1)}"
     if section_of(data.document, "settings").get("demo") is True:
-        return f"{_system(data)} demo cluster" + f" of {count}" * bool(nodes)
+        return f"{_system_name_and_version(data)} demo cluster" + f" of {count}" * bool(nodes)
     if not nodes:
-        return _system(data)
+        return _system_name_and_version(data)
     more = f" and {len(nodes) - 1} more node{'s' * (len(nodes) != 2)}" if len(nodes) > 1 else ""
-    return f"{_system(data)} at {short_node(nodes[0])}{more}"
+    return f"{_system_name_and_version(data)} at {node_display_name(nodes[0])}{more}"
 
 
 def setup_tables(data: RunData) -> list[Table]:
     result = data.result
-    own = [run_table(result), generator_table(result.generator)] if result is not None else []
+    own = [run_table(result), resource_usage_table(result.generator)] if result is not None else []
     return [*own[:1], _settings_table(data), _machine_table(data), *own[1:]]
 
 
@@ -73,13 +73,13 @@ def _settings_table(data: RunData) -> Table:
     return Table.of_pairs(
         "Settings",
         ("system", cluster.get("system")),
-        ("nodes", ", ".join(map(short_node, nodes_of(data)))),
+        ("nodes", ", ".join(map(node_display_name, nodes_of(data)))),
         ("cluster ID", cluster.get("cluster_id")),
-        ("members at the end", _members(cluster.get("members"))),
+        ("members at the end", _members_text(cluster.get("members"))),
         (
             "leader at the end",
             (led := cluster.get("leader"))
-            and short_node(str(led)) + f", term {cluster.get('term')}" * (cluster.get("term") is not None),
+            and node_display_name(str(led)) + f", term {cluster.get('term')}" * (cluster.get("term") is not None),
         ),
         ("certificates", cluster.get("insecure") is True and "not verified (--insecure)"),
         *((name, settings.get(name)) for name in ("consistency", "writes", "verify", "workers", "expect_workers")),
@@ -95,7 +95,7 @@ def _settings_table(data: RunData) -> Table:
     )
 
 
-def _members(members: object) -> str:
+def _members_text(members: object) -> str:
     return ", ".join(
         f"{member.get('name')} ({'voter' if member.get('voter') else 'learner'}"
         f"{'' if member.get('endpoint') else ', not observed'})"
@@ -145,7 +145,7 @@ def caveats_of(data: RunData) -> list[str]:
     found: list[str] = []
     nodes = nodes_of(data)
     is_demo = section_of(data.document, "settings").get("demo") is True
-    if is_demo and _system(data).startswith(_CONFMAN) and (result is None or result.fsync is not None):
+    if is_demo and _system_name_and_version(data).startswith(_CONFMAN) and (result is None or result.fsync is not None):
         found.append("The demo cluster shows how elections behave, not how fast Confman is.")
     if nodes and not data.monitoring_headline and all(_host(node) in _LOOPBACK for node in nodes):
         found.append("Nodes and load shared one machine: they competed for CPU.")
@@ -154,7 +154,7 @@ def caveats_of(data: RunData) -> list[str]:
     found += system_caveat_lines([result])
     found.append("Latencies are those of successful requests; failed requests are only counted.")
     longest = max((election.without_writes_s or 0.0 for election in result.elections), default=0.0)
-    if result.rate is None and longest >= _LONG_GAP_S:
+    if result.rate is None and longest >= _MIN_DOWNTIME_FOR_CAVEAT_S:
         found.append(
             f"Closed loop: in the {longest:.2f} s of write downtime each user waited for its response, so the "
             "percentiles understate the outage (coordinated omission); --rate corrects for that."

@@ -22,7 +22,7 @@ WIDTH = 1000
 """The width of the plot area in SVG user units."""
 LEFT, RIGHT, TOP, BOTTOM = 112, 36, 8, 24
 _LANE_HEIGHT, _LANE_GAP = 22, 5
-_FLAG_ROW, _FLAG_ROWS = 15, 6
+_EVENT_LABEL_ROW_HEIGHT, _MAX_EVENT_LABEL_ROWS = 15, 6
 _LETTER_WIDTH = 6.6
 _MARK_LABELS = {"fault": "┆ fault", "election": "┆ election", "gap": "write downtime (shaded)"}
 
@@ -40,9 +40,9 @@ class SvgChart:
 
 def draw_graph(graph: Graph, height: float = 180, flags: Sequence[tuple[float, str, str]] = ()) -> SvgChart:
     """Draw a graph. ``flags`` are event labels shown above it, each given as (time, text, colour key)."""
-    texts, above = _flags(flags, graph.x, LEFT)
+    texts, above = _draw_event_labels(flags, graph.x, LEFT)
     lines = [part for line in graph.lines for part in _draw_line(line, graph, height)]
-    inside = [_mark(mark, graph.x, above + height) for mark in graph.marks]
+    inside = [_draw_mark(mark, graph.x, above + height) for mark in graph.marks]
     inside += [tag("g", *lines, transform=f"translate(0 {above})")] if above else lines
     still: list[Markup] = []
     for value, text in graph.y.ticks(round(height / 45) * (2 if graph.y.log else 1)):
@@ -55,11 +55,11 @@ def draw_graph(graph: Graph, height: float = 180, flags: Sequence[tuple[float, s
             still.append(tag("text", mark.text, x=at, y=TOP + 10, fill=colour(mark.role)))
     marked = {mark.role: _MARK_LABELS[mark.role] for mark in graph.marks if flags and mark.role in _MARK_LABELS}
     legend = tuple((colour(role), word) for role, word in (*graph.legend, *marked.items()))
-    svg = _frame(graph.title, graph.x, above + height, inside, still, texts=texts)
+    svg = _assemble_svg(graph.title, graph.x, above + height, inside, still, texts=texts)
     return SvgChart(graph.title, graph.about, legend, svg)
 
 
-def _frame(
+def _assemble_svg(
     label: str,
     x: Axis,
     height: float,
@@ -110,7 +110,7 @@ def _frame(
     )
 
 
-def _mark(mark: Mark, x: Axis, height: float) -> Markup:
+def _draw_mark(mark: Mark, x: Axis, height: float) -> Markup:
     start = x.position(mark.x) * WIDTH
     if mark.end is None:
         return tag("path", stroke=colour(mark.role), stroke_dasharray="4 3", d=f"M{number(start)} 0V{height:g}")
@@ -160,9 +160,9 @@ def draw_lanes(
     left: float = LEFT,
 ) -> SvgChart:
     """Draw swimlanes below the event labels in ``flags`` (time, text, colour key). ``legend`` names each span kind."""
-    texts, above = _flags(flags, x, left)
+    texts, above = _draw_event_labels(flags, x, left)
     height = above + len(rows) * (_LANE_HEIGHT + _LANE_GAP)
-    inside = [_mark(mark, x, height) for mark in marks]
+    inside = [_draw_mark(mark, x, height) for mark in marks]
     around: list[Markup] = []
     for index, lane in enumerate(rows):
         y = above + index * (_LANE_HEIGHT + _LANE_GAP) + _LANE_GAP
@@ -174,8 +174,8 @@ def draw_lanes(
         for span, next_s in zip(lane.spans, following, strict=False):
             inside.append(_span_rect(span, x, y))
             if span.label:
-                texts.append(_label(span, next_s, x, left, TOP + y + 15))
-    whole = _frame(title, x, height, inside, around, left, texts)
+                texts.append(_draw_span_label(span, next_s, x, left, TOP + y + 15))
+    whole = _assemble_svg(title, x, height, inside, around, left, texts)
     kinds = {span.kind for lane in rows for span in lane.spans}
     return SvgChart(title, about, tuple((colour(kind), word) for kind, word in legend.items() if kind in kinds), whole)
 
@@ -187,7 +187,7 @@ def _span_rect(span: Span, x: Axis, y: float) -> Markup:
     return tag("rect", tip, class_="span", fill=colour(span.kind), x=start, y=y, **size)
 
 
-def _label(span: Span, next_s: float, x: Axis, left: float, y: float) -> Markup:
+def _draw_span_label(span: Span, next_s: float, x: Axis, left: float, y: float) -> Markup:
     """Draw a span's label inside it, or beside it for downtime, which may be short. Hidden until there is room."""
     beside = span.kind == "no-writes"
     start, end = (span.end_s, next_s) if beside else (span.start_s, span.end_s)
@@ -197,9 +197,9 @@ def _label(span: Span, next_s: float, x: Axis, left: float, y: float) -> Markup:
     return tag("text", span.label, fill=fill, visibility=None if fits else "hidden", **place)
 
 
-def _flags(flags: Sequence[tuple[float, str, str]], x: Axis, left: float) -> tuple[list[Markup], int]:
+def _draw_event_labels(flags: Sequence[tuple[float, str, str]], x: Axis, left: float) -> tuple[list[Markup], int]:
     """Return the event labels and their total height. A label that fits in no row is hidden until the user zooms in."""
-    ends = [-inf] * _FLAG_ROWS
+    ends = [-inf] * _MAX_EVENT_LABEL_ROWS
     texts = []
     for at_s, label, role in sorted(flags):
         at, text = x.position(at_s) * WIDTH, f"⚑ {one_line(label, 70)}"
@@ -209,7 +209,11 @@ def _flags(flags: Sequence[tuple[float, str, str]], x: Axis, left: float) -> tup
         row = next((row for row, end in enumerate(ends) if end <= start), None)
         if row is not None:
             ends[row] = start + length
-        place = {"data_t": at_s, "x": left + at + (-3 if turned else 3), "y": TOP + (row or 0) * _FLAG_ROW + 11}
+        place = {
+            "data_t": at_s,
+            "x": left + at + (-3 if turned else 3),
+            "y": TOP + (row or 0) * _EVENT_LABEL_ROW_HEIGHT + 11,
+        }
         look = {"fill": RED if role == "fault" else None, "visibility": "hidden" if row is None else None}
         texts.append(tag("text", text, class_="flag", text_anchor="end" if turned else None, **place, **look))
-    return texts, (_FLAG_ROWS - ends.count(-inf)) * _FLAG_ROW
+    return texts, (_MAX_EVENT_LABEL_ROWS - ends.count(-inf)) * _EVENT_LABEL_ROW_HEIGHT

@@ -15,7 +15,7 @@ from confman_tui.results.reports.drawing import SvgChart, draw_lanes
 from confman_tui.results.tables.evidence import lane_name
 
 _TICKS = 5
-_MIN_BAR_SHARE = 0.004
+_MIN_BAR_WIDTH_FRACTION = 0.004
 
 
 def evidence_picture(finding: Finding) -> SvgChart | None:
@@ -27,7 +27,7 @@ def evidence_picture(finding: Finding) -> SvgChart | None:
     length = max(last - first, 0.001)
     rows = []
     for bar in evidence.bars:
-        label, end = one_line(bar.label, 28), max(bar.end, bar.start + length * _MIN_BAR_SHARE)
+        label, end = one_line(bar.label, 28), max(bar.end, bar.start + length * _MIN_BAR_WIDTH_FRACTION)
         span = Span(bar.start - zero, end - zero, "fault" if bar.violation else "ok", "", label)
         rows.append(Lane(f"{lane_name(bar)}: {label}", (span,)))
     axis = Axis(first - zero, first - zero + length * 1.02)

@@ -17,7 +17,7 @@ from markupsafe import Markup
 
 from confman_tui import __version__
 from confman_tui.load.run_model import CAUSE_TEXT
-from confman_tui.results.formatting import clock_time, short_node
+from confman_tui.results.formatting import clock_time, node_display_name
 from confman_tui.results.graphs.of_comparison import comparison_graphs
 from confman_tui.results.graphs.of_latency import histogram_graph, percentile_graph
 from confman_tui.results.graphs.of_series import series_graphs
@@ -30,7 +30,7 @@ from confman_tui.results.reports.model import RunReport
 from confman_tui.results.reports.time_pictures import time_charts, waterfall
 from confman_tui.results.tables.findings import findings_table
 
-_FOLDER = "page"
+_ASSET_FOLDER = "page"
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +97,7 @@ def _environment() -> jinja2.Environment:
 
 
 def _read_asset(name: str) -> str:
-    return resources.files(__package__).joinpath(_FOLDER, name).read_text(encoding="utf-8")
+    return resources.files(__package__).joinpath(_ASSET_FOLDER, name).read_text(encoding="utf-8")
 
 
 def _page(report: RunReport, anchor: str) -> Page:
@@ -108,7 +108,7 @@ def _page(report: RunReport, anchor: str) -> Page:
         time=tuple(time_charts(chart)) if chart is not None else (),
         data=_json(_hover_data(chart)) if chart is not None else Markup("null"),
         evidence=tuple(filter(None, map(evidence_picture, report.findings))),
-        waterfall=waterfall(report.measured, report.story.name if report.story else short_node),
+        waterfall=waterfall(report.measured, report.story.name if report.story else node_display_name),
         latency=_latency_charts(_latencies_to_plot(report)),
         series=tuple(map(draw_graph, series_graphs(report.series))) if report.series is not None else (),
     )
@@ -160,7 +160,7 @@ def _hover_data(chart: TimeChartData) -> dict[str, Any]:
         "ok": [row.ok for row in rows],
         "failed": failed,
         **milliseconds,
-        "leaders": [short_node(leader) for leader in leaders],
+        "leaders": [node_display_name(leader) for leader in leaders],
         "leader": [None if row.leader is None else leaders.index(row.leader) for row in rows],
         "term": [row.term for row in rows],
         "marks": marks,

@@ -25,11 +25,11 @@ from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, Thr
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.tables.series_table import step_value_text
 from confman_tui.results.thresholds.text import threshold_failure_text
-from confman_tui.results.verdict import THRESHOLD_FAILED, bare_text, short_reason, verdict_of
+from confman_tui.results.verdict import THRESHOLD_FAILED, short_reason, text_without_drill_prefix, verdict_of
 
 _DURABILITY_CASE = "acknowledged writes are kept"
 _PROGRAM = "confman-tui"
-_MAX_KEYS = 20
+_MAX_LISTED_KEYS = 20
 _DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n'
 
 
@@ -92,18 +92,22 @@ def _cases_by_scenario(run: RunData) -> list[tuple[str, list[TestCase]]]:
     if run.drill is not None:
         duration = run.result.duration_s if run.result is not None else 0.0
         thresholds = run.drill.thresholds or (run.result.thresholds if run.result is not None else ())
-        cases = [_threshold(one, duration) for one in thresholds]
-        return [("drill", [*cases, _drill_limits_case(run.drill), *_checks(run.drill)])]
+        cases = [_threshold_case(one, duration) for one in thresholds]
+        return [("drill", [*cases, _drill_limits_case(run.drill), *_check_cases(run.drill)])]
     if run.series is not None and run.series.capacity is not None:
-        return [(run.series.scenarios[0], [_capacity(run.series)])]
+        return [(run.series.scenarios[0], [_capacity_search_case(run.series)])]
     if run.series is not None:
         kind = run.series.kind
         return [
-            (f"{result.name}.{step_value_text(kind, point.value)}", _cases(result))
+            (f"{result.name}.{step_value_text(kind, point.value)}", _scenario_cases(result))
             for point in run.series.points
             for result in point.results
         ] or [(kind, [_incomplete_case()])]
-    return [(run.result.name, _cases(run.result))] if run.result is not None else [(run.kind, [_incomplete_case()])]
+    return (
+        [(run.result.name, _scenario_cases(run.result))]
+        if run.result is not None
+        else [(run.kind, [_incomplete_case()])]
+    )
 
 
 def _drill_limits_case(drill: DrillEnded) -> TestCase:
@@ -114,31 +118,31 @@ def _drill_limits_case(drill: DrillEnded) -> TestCase:
     return case
 
 
-def _capacity(series: RunSeries) -> TestCase:
+def _capacity_search_case(series: RunSeries) -> TestCase:
     """Return one case for a whole search, since some of its trials are meant to fail."""
     case, verdict = TestCase("capacity"), verdict_of(series)
     case.system_out = _xml_safe(series.capacity.sentence if series.capacity else "")
     return _mark_failed(case, verdict.reasons[0]) if verdict.exit_code else case
 
 
-def _cases(result: ScenarioResult) -> list[TestCase]:
-    thresholds = [_threshold(one, result.duration_s) for one in result.thresholds]
-    return [*thresholds, *_checks(result)]
+def _scenario_cases(result: ScenarioResult) -> list[TestCase]:
+    thresholds = [_threshold_case(one, result.duration_s) for one in result.thresholds]
+    return [*thresholds, *_check_cases(result)]
 
 
-def _checks(ended: ScenarioResult | DrillEnded) -> list[TestCase]:
+def _check_cases(ended: ScenarioResult | DrillEnded) -> list[TestCase]:
     """Return a case per finding and per other reason why the run did not pass."""
     findings, is_drill = findings_of(ended), isinstance(ended, DrillEnded)
-    cases = [_finding(one) for one in findings if one.check != DURABILITY]
+    cases = [_finding_case(one) for one in findings if one.check != DURABILITY]
     only_reads = isinstance(ended, ScenarioResult) and ended.verification is None and not ended.outcome.writes_ok
     if not (only_reads and ended.thresholds):
         cases.insert(
-            0, _durability(ended.verification, next((one for one in findings if one.check == DURABILITY), None))
+            0, _durability_case(ended.verification, next((one for one in findings if one.check == DURABILITY), None))
         )
     covered = {EXIT_OK, EXIT_THRESHOLD, *[EXIT_UNAVAILABLE] * is_drill}
     reported = {one.summary for one in findings if one.exit_code}
     for reason in verdict_of(ended).reasons:
-        if reason.code not in covered and bare_text(reason) not in reported:
+        if reason.code not in covered and text_without_drill_prefix(reason) not in reported:
             cases.append(_mark_failed(TestCase(short_reason(reason)), reason))
     return cases
 
@@ -151,13 +155,13 @@ def _mark_failed(case: TestCase, reason: ExitReason, details: Sequence[str] = ()
     return case
 
 
-def _finding(finding: Finding) -> TestCase:
+def _finding_case(finding: Finding) -> TestCase:
     case = TestCase(_xml_safe(finding.check))
     case.system_out = _xml_safe(f"{finding.status}: {finding.summary}")
     return _mark_failed(case, finding.reason, finding.evidence.notes) if finding.exit_code and finding.reason else case
 
 
-def _threshold(threshold: ThresholdResult, duration_s: float) -> TestCase:
+def _threshold_case(threshold: ThresholdResult, duration_s: float) -> TestCase:
     case = TestCase(_xml_safe(threshold.expression), time=round(duration_s, 3))
     if threshold.failed:
         case.result = [Failure(threshold_failure_text(threshold), str(threshold.state))]
@@ -166,14 +170,14 @@ def _threshold(threshold: ThresholdResult, duration_s: float) -> TestCase:
     return case
 
 
-def _durability(v: Verification | None, finding: Finding | None) -> TestCase:
+def _durability_case(v: Verification | None, finding: Finding | None) -> TestCase:
     """Return the durability case, whose name and failure types must stay: CI servers track them."""
     case = TestCase(_DURABILITY_CASE, time=round(v.seconds, 3) if v is not None else 0.0)
     if v is None or finding is None or not (finding.exit_code or v.conclusive):
         case.result = [Skipped("no writes were verified")]
     elif finding.exit_code:
         kind = "lost" if v.lost else "diverged" if v.diverged else "phantom" if v.phantom else "not judged"
-        keys = [f"{one.breach}: {one.key}" for one in v.broken[:_MAX_KEYS]]
+        keys = [f"{one.breach}: {one.key}" for one in v.broken[:_MAX_LISTED_KEYS]]
         _mark_failed(case, ExitReason(finding.exit_code, finding.summary, kind), [*finding.evidence.notes, *keys])
     return case
 

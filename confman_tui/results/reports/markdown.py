@@ -22,7 +22,7 @@ def markdown(reports: Sequence[RunReport], compared: ComparisonReport | None = N
     """Render the runs' reports and their comparison within `MAX_BYTES`, cutting long tables."""
     text = ""
     for rows in _ROW_LIMITS:
-        parts = [_comparison(compared, rows)] if compared else []
+        parts = [_comparison_section(compared, rows)] if compared else []
         parts += [_run_section(report, rows) for report in reports]
         parts.append(f"<sub>confman-tui {escaped(__version__)}</sub>")
         text = "\n\n".join(part for part in parts if part) + "\n"
@@ -32,7 +32,7 @@ def markdown(reports: Sequence[RunReport], compared: ComparisonReport | None = N
     return f"{cut}\n\nThe rest does not fit: `--format html` has it.\n"
 
 
-def _comparison(report: ComparisonReport, rows: int) -> str:
+def _comparison_section(report: ComparisonReport, rows: int) -> str:
     blocks = [f"## {escaped(report.title)}", f"**{_GLYPHS[report.tone]}{report.verdict}**"]
     blocks += [*map(escaped, report.summaries), *(f"> ⚠️ {escaped(text)}" for text in report.warnings[:rows])]
     tables = [*(table for differed, metrics, _ in report.parts for table in (differed, metrics)), report.runs]

@@ -9,7 +9,7 @@ from markupsafe import Markup, escape
 
 GRID_COLOUR = "#7f8a9938"
 RED, GREY = "#d2463c", "#7b8694"
-_ROLES_BY_COLOUR = {
+_KEYS_BY_COLOUR = {
     "#2b7fc3": "writes ok all after",
     "#12917a": "reads p95",
     "#c07516": "uncorrected knee election",
@@ -31,7 +31,7 @@ _ROLES_BY_COLOUR = {
     "#5b6675": "term-0",
     "#7a8595": "term-1",
 }
-_COLOURS = {role: colour for colour, roles in _ROLES_BY_COLOUR.items() for role in roles.split()}
+_COLOURS = {role: colour for colour, roles in _KEYS_BY_COLOUR.items() for role in roles.split()}
 _NUMBERED_PALETTE = (
     *("#0b6cb0", "#a8650f", "#007a68", "#86438a", "#55752a", "#4f5fb3", "#9a4a37", "#35717c", "#75527a"),
     *("#d2463c", "#6f7b2c", "#5b6675", "#b0447c"),

@@ -9,7 +9,7 @@ from confman_tui.cluster.elections import Election
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.load.run_model import Cause
 from confman_tui.results.files.timeline_rows import TimelineRow
-from confman_tui.results.formatting import one_line, short_node
+from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.results.graphs.of_streams import LEASES, WATCHES, StreamView
 from confman_tui.results.graphs.over_time import failure_lines, latency_lines, points_of
@@ -24,25 +24,25 @@ _TICK_INTERVALS_S = (
     *(1800, 3600, 7200, 14_400, 21_600, 43_200, 86_400),
 )
 MAX_ELECTIONS_DRAWN = 40
-_NO_WRITES = {"no-writes": "write downtime"}
+_DOWNTIME_LEGEND = {"no-writes": "write downtime"}
 
 
 def time_charts(data: TimeChartData) -> list[SvgChart]:
-    graphs = [(throughput(data), 170), (_latency(data), 190), (_failures(data), 90)] if data.rows else []
-    graphs += [(_streams(data, view), 170) for view in (WATCHES, LEASES)]
+    graphs = [(throughput(data), 170), (_latency_graph(data), 190), (_failures_graph(data), 90)] if data.rows else []
+    graphs += [(_watch_or_lease_graph(data, view), 170) for view in (WATCHES, LEASES)]
     faults = [(flag.x, flag.text, flag.role) for flag in data.flags if flag.role == IncidentKind.FAULT]
     # the top graph names the fault lines of all
     shown = [draw_graph(graph, height, () if at else faults) for at, (graph, height) in enumerate(graphs) if graph]
-    return [*shown, _lanes(data)]
+    return [*shown, _cluster_swimlanes(data)]
 
 
-def _axis(length_s: float) -> Axis:
+def _time_axis(length_s: float) -> Axis:
     step = next((float(step) for step in _TICK_INTERVALS_S if length_s / step <= 10), 86_400.0)
     ticks = tuple((index * step, clock(index * step)) for index in range(int(length_s / step + 1e-9) + 1))
     return Axis(0.0, length_s, unit=AxisUnit.SECONDS, fixed_ticks=ticks)
 
 
-def _marks(data: TimeChartData) -> tuple[Mark, ...]:
+def _event_marks(data: TimeChartData) -> tuple[Mark, ...]:
     warmup = [Mark(0.0, "warm-up, not measured", "warmup", data.warmup_s)] if data.warmup_s else []
     gaps = [Mark(gap.start_s, gap.tip, "gap", gap.end_s) for gap in data.gaps]
     lines = [flag for flag in data.flags if flag.role in (IncidentKind.FAULT, IncidentKind.ELECTION)]
@@ -68,30 +68,30 @@ def throughput(data: TimeChartData) -> Graph:
         lines.append(Line("asked", "target (--rate)", target))
         highest = max(highest, *(row.rate or 0.0 for row in rows))
     about = "Successful requests per second" + (", reads on top of writes." if len(lines) > 1 else ".")
-    x, y = _axis(data.length_s), Axis.up_to(highest * 1.03, unit=AxisUnit.PER_SECOND)
-    return Graph("Throughput", about + _resolution_note(data, "the mean of"), x, y, tuple(lines), _marks(data))
+    x, y = _time_axis(data.length_s), Axis.up_to(highest * 1.03, unit=AxisUnit.PER_SECOND)
+    return Graph("Throughput", about + _resolution_note(data, "the mean of"), x, y, tuple(lines), _event_marks(data))
 
 
-def _latency(data: TimeChartData) -> Graph | None:
+def _latency_graph(data: TimeChartData) -> Graph | None:
     lines = latency_lines(data.rows, data.origin)
     drawn = [point[1] for line in lines for point in line.points if point]
     if not drawn:
         return None
     about = "Milliseconds (logarithmic), of the requests that succeeded in each second."
     about += _resolution_note(data, "the max of")
-    return Graph("Latency", about, _axis(data.length_s), Axis.log_around(drawn), tuple(lines), _marks(data))
+    return Graph("Latency", about, _time_axis(data.length_s), Axis.log_around(drawn), tuple(lines), _event_marks(data))
 
 
-def _streams(data: TimeChartData, view: StreamView) -> Graph | None:
+def _watch_or_lease_graph(data: TimeChartData, view: StreamView) -> Graph | None:
     lines = view.lines(data.streams, data.origin, data.name, [f"member-{number}" for number in range(9)])
     values = [point[1] for line in lines for point in line.points if point]
     if not values:
         return None
     title, about = f"{view.title.capitalize()} latency", f"{view.about} At the end: {view.status(data.streams[-1])}."
-    return Graph(title, about, _axis(data.length_s), Axis.log_around(values), tuple(lines), _marks(data))
+    return Graph(title, about, _time_axis(data.length_s), Axis.log_around(values), tuple(lines), _event_marks(data))
 
 
-def _failures(data: TimeChartData) -> Graph | None:
+def _failures_graph(data: TimeChartData) -> Graph | None:
     def rates(row: TimelineRow) -> dict[Cause, float]:
         return {cause: count / max(row.seconds, 1e-3) for cause, count in row.failed.items()}
 
@@ -100,24 +100,24 @@ def _failures(data: TimeChartData) -> Graph | None:
         return None
     highest = max(point[1] for line in lines for point in line.points if point)
     about = "Failed requests per second, by cause." + _resolution_note(data, "the mean of")
-    return Graph("Failures", about, _axis(data.length_s), Axis.up_to(highest, 3), lines, _marks(data))
+    return Graph("Failures", about, _time_axis(data.length_s), Axis.up_to(highest, 3), lines, _event_marks(data))
 
 
 def _resolution_note(data: TimeChartData, what: str) -> str:
     return f" Each point is {what} {data.row_s:g} s." if data.row_s > 1 else ""
 
 
-def _lanes(data: TimeChartData) -> SvgChart:
+def _cluster_swimlanes(data: TimeChartData) -> SvgChart:
     about = "The leader, its term, and each node's state."
     legend = {**{f"state-{state}": text for state, text in STATE_TEXT.items()}, "no-leader": "no leader known"}
     flags = [
         (flag.x, flag.text, flag.role) for flag in data.flags if flag.role in (IncidentKind.FAULT, IncidentKind.LOAD)
     ]
-    x, shades = _axis(data.length_s), _marks(data)
-    return draw_lanes("Cluster", about, data.lanes, x, {**legend, **_NO_WRITES}, flags, shades)
+    x, shades = _time_axis(data.length_s), _event_marks(data)
+    return draw_lanes("Cluster", about, data.lanes, x, {**legend, **_DOWNTIME_LEGEND}, flags, shades)
 
 
-def waterfall(elections: Sequence[Election], name: NodeNamer = short_node) -> SvgChart | None:
+def waterfall(elections: Sequence[Election], name: NodeNamer = node_display_name) -> SvgChart | None:
     """Draw the steps and write downtime of the longest elections on one scale; None without elections."""
     drawn = [election for election in elections if _step_spans(election)]
     if not drawn:
@@ -128,7 +128,7 @@ def waterfall(elections: Sequence[Election], name: NodeNamer = short_node) -> Sv
     about = "Seconds until each step, from the fault or from the last moment at which the old leader was seen healthy."
     about += f" The {len(shown)} longest of {len(drawn)}." if len(drawn) > len(shown) else ""
     axis = Axis.up_to(max(span.end_s for lane in rows for span in lane.spans) * 1.1, 8)
-    legend = {**{f"step-{index}": text for index, (_, text) in enumerate(STEPS)}, **_NO_WRITES}
+    legend = {**{f"step-{index}": text for index, (_, text) in enumerate(STEPS)}, **_DOWNTIME_LEGEND}
     return draw_lanes("Elections, step by step", about, rows, axis, legend, left=230)
 
 

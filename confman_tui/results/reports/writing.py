@@ -21,7 +21,7 @@ from confman_tui.results.store.run_store import RunStore, StoredRun
 
 HTML, MARKDOWN, JUNIT = "html", "markdown", "junit"
 FILE_NAMES = {HTML: "report.html", MARKDOWN: "report.md", JUNIT: "report.xml"}
-STEP_SUMMARY = "GITHUB_STEP_SUMMARY"
+STEP_SUMMARY_VARIABLE = "GITHUB_STEP_SUMMARY"
 
 
 def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False) -> str:
@@ -88,7 +88,7 @@ def save(text: str, store: RunStore, runs: Sequence[StoredRun], format: str, pat
 
 def append_summary(text: str, environ: Mapping[str, str]) -> Path | None:
     """Append Markdown to GitHub's job summary and return its path; None outside GitHub. Raises ResultsError."""
-    name = environ.get(STEP_SUMMARY)
+    name = environ.get(STEP_SUMMARY_VARIABLE)
     if not name:
         return None
     path = Path(name)
@@ -97,7 +97,7 @@ def append_summary(text: str, environ: Mapping[str, str]) -> Path | None:
             stream.write(text + "\n")
     except (OSError, ValueError) as error:
         why = os_error_text(error) if isinstance(error, OSError) else str(error)
-        raise ResultsError(f"{STEP_SUMMARY}: {one_line(name)} can't be written: {why}") from error
+        raise ResultsError(f"{STEP_SUMMARY_VARIABLE}: {one_line(name)} can't be written: {why}") from error
     return path
 
 
@@ -112,7 +112,7 @@ def write_reports_for_own_runs(
             text = report_text(store, [run], format)
             yield f"report: {save(text, store, [run], format, None)}"
             if format == MARKDOWN and append_summary(text, environ):
-                yield f"report: appended to {STEP_SUMMARY}"
+                yield f"report: appended to {STEP_SUMMARY_VARIABLE}"
 
 
 def _own_runs(runs: Sequence[Manifest]) -> list[Manifest]:

@@ -10,7 +10,7 @@ from statistics import StatisticsError, linear_regression
 from confman_tui.results.statistics.two_samples import t_quantile
 
 MIN_KNEE_POINTS = 3
-MIN_BEND = 0.15
+MIN_KNEE_DISTANCE = 0.15
 """A knee's minimum distance from the straight line, as a share of the curve's height; less is noise."""
 
 
@@ -19,7 +19,7 @@ def knee_of_growth(users: Sequence[float], rates: Sequence[float]) -> int | None
 
     This is offline Kneedle with S = 1 (Satopää et al., ICDCS Workshops 2011): the highest point of the normalized curve
     above the diagonal, if by at least 1 / (n - 1). Here the origin is a point too, so that the first step can be the
-    knee, and `MIN_BEND` filters noise. ``users`` must be positive and ascending.
+    knee, and `MIN_KNEE_DISTANCE` filters noise. ``users`` must be positive and ascending.
     """
     if len(users) < MIN_KNEE_POINTS or max(rates) <= 0:
         return None
@@ -45,7 +45,7 @@ def knee_of_decline(sizes: Sequence[float], rates: Sequence[float]) -> int | Non
 def _knee_index(above: Sequence[float]) -> int | None:
     """Return the index of the largest distance above the diagonal; None if it is too small to be a knee."""
     best = max(range(len(above)), key=lambda index: (above[index], -index))
-    enough = max(1 / len(above), MIN_BEND)
+    enough = max(1 / len(above), MIN_KNEE_DISTANCE)
     return best if above[best] >= enough * (1 - 1e-9) else None
 
 

@@ -10,7 +10,7 @@ from confman_tui.results.formatting import rounded
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import DrillRound
 
-_ELECTION_FIELDS = {
+_ELECTION_FIELD_BY_METRIC = {
     "detect_s": "detected_s",
     "claim_s": "claim_s",
     "elect_s": "serving_s",
@@ -22,9 +22,9 @@ _ELECTION_FIELDS = {
     "writes_missed": "writes_missed",
 }
 P95 = 95.0
-SINCE_FAULT = ("detect_s", "elect_s", "agree_s", "first_write_s", "recover90_s")
-DURATIONS = ("without_writes_s", "client_stall_s", "return_s")
-ROUND_MEASURES = (*SINCE_FAULT, *DURATIONS)
+TIMES_SINCE_FAULT = ("detect_s", "elect_s", "agree_s", "first_write_s", "recover90_s")
+DURATION_METRICS = ("without_writes_s", "client_stall_s", "return_s")
+ROUND_MEASURES = (*TIMES_SINCE_FAULT, *DURATION_METRICS)
 RECOVERY_STEPS = ("answers_s", "follows_s", "caught_up_s")
 """The times until a restored node responds, follows the leader and has caught up, in seconds from the fault's end."""
 
@@ -34,7 +34,7 @@ def round_metrics(round_: DrillRound) -> dict[str, float | None]:
     ``first_write_s`` and ``recover90_s`` run from the fault until the leader's loss was detectable, a node led, all
     nodes agreed, a write succeeded, and throughput was back at 90 %. Write downtime (``without_writes_s``) may begin
     just before or after the fault. ``return_s`` is the node's recovery time after the fault's end."""
-    metrics = {name: getattr(round_.election, field, None) for name, field in _ELECTION_FIELDS.items()}
+    metrics = {name: getattr(round_.election, field, None) for name, field in _ELECTION_FIELD_BY_METRIC.items()}
     if round_.downtime is not None:
         metrics["without_writes_s"], metrics["uncertainty_s"] = round_.downtime
     elif round_.judged and metrics["without_writes_s"] is None:
@@ -91,6 +91,6 @@ def distributions(rounds: Sequence[DrillRound]) -> dict[str, dict[str, float | N
     return {name: distribution([value for row in checked if (value := row[name]) is not None]) for name in names}
 
 
-def spread_rows(rounds: int) -> tuple[str, ...]:
+def statistic_names_to_show(rounds: int) -> tuple[str, ...]:
     """Return the keys of `distribution` to show for this many rounds; below 20, p95 would equal the maximum."""
     return ("min", "median", "max") if percentile_is_max(P95, rounds) else ("min", "median", "p95", "max")

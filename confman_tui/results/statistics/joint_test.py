@@ -27,9 +27,9 @@ from typing import Any
 ERROR_RATE = 0.05
 _MAX_EXHAUSTIVE_SPLITS = 6_500
 """The most ways to split the runs into two sets that are all tried (eight runs a side); more are sampled."""
-_RANDOM_SPLITS = 4_999
+_RANDOM_SPLIT_COUNT = 4_999
 _TARGET_GROUPS_PER_SIDE = 100
-_MIN_METRICS_TO_POOL = 3
+_MIN_METRICS_TO_POOL_VARIANCE = 3
 
 _Selector = Callable[[Sequence[float]], tuple[float, ...]]
 
@@ -75,11 +75,11 @@ def adjusted_p_values(metrics: Sequence[MetricSamples], old: int) -> list[float]
     """Return each metric's p-value, adjusted for all metrics. The first ``old`` values of each are the old runs."""
     if not metrics:
         return []
-    few, many = _grouped(len(metrics[0].values), old)
-    scaled = [_scaled(metric, (*few, *many)) for metric in metrics]
+    few, many = _permutation_groups(len(metrics[0].values), old)
+    scaled = [_centre_and_scale(metric, (*few, *many)) for metric in metrics]
     chosen = len(few) * len(few[0])
     # the first split is the actual one
-    rows = [_statistics(scaled, take, chosen) for take in _splits(len(few) + len(many), len(few))]
+    rows = [_squared_t_statistics(scaled, take, chosen) for take in _splits(len(few) + len(many), len(few))]
     order = sorted(range(len(metrics)), key=lambda at: -rows[0][at])
     # sums of the same numbers in another order differ in their last digits
     found = [rows[0][at] * (1 - 1e-9) for at in order]
@@ -98,7 +98,7 @@ def adjusted_p_values(metrics: Sequence[MetricSamples], old: int) -> list[float]
     return chances
 
 
-def _grouped(runs: int, old: int) -> tuple[list[tuple[int, ...]], ...]:
+def _permutation_groups(runs: int, old: int) -> tuple[list[tuple[int, ...]], ...]:
     """Group each side's run indexes, the smaller side first; the runs of a group are permuted together. A group is one
     run, except from 200 runs a side, where larger random groups keep the test fast and under 1 % of runs are
     dropped."""
@@ -117,7 +117,7 @@ def _splits(runs: int, old: int) -> tuple[_Selector, ...]:
     if math.comb(runs, old) <= _MAX_EXHAUSTIVE_SPLITS * (2 if mirrored else 1):
         return tuple(_selector(places) for places in combinations(range(runs), old) if not mirrored or places[0] == 0)
     draw = Random(f"{runs} {old}")
-    drawn = (tuple(draw.sample(range(runs), old)) for _ in range(_RANDOM_SPLITS))
+    drawn = (tuple(draw.sample(range(runs), old)) for _ in range(_RANDOM_SPLIT_COUNT))
     return tuple(_selector(places) for places in (tuple(range(old)), *drawn))
 
 
@@ -129,7 +129,7 @@ def _selector(places: Sequence[int]) -> _Selector:
     return taker  # type: ignore[no-any-return]
 
 
-def _scaled(metric: MetricSamples, groups: Sequence[tuple[int, ...]]) -> _Scaled:
+def _centre_and_scale(metric: MetricSamples, groups: Sequence[tuple[int, ...]]) -> _Scaled:
     grouped = [[value for place in group if (value := metric.values[place]) is not None] for group in groups]
     there = [value for values in grouped for value in values]
     is_log = metric.relative and min(there, default=0.0) > 0
@@ -152,7 +152,7 @@ def _scaled(metric: MetricSamples, groups: Sequence[tuple[int, ...]]) -> _Scaled
     )
 
 
-def _statistics(metrics: Sequence[_Scaled], take: _Selector, old: int) -> list[float]:
+def _squared_t_statistics(metrics: Sequence[_Scaled], take: _Selector, old: int) -> list[float]:
     """Return each metric's squared statistic in one split; 0 if the difference is unknown or too small to matter."""
     apart: list[float] = []
     variances: list[float] = []
@@ -193,7 +193,7 @@ def _prior_variance(metrics: Sequence[_Scaled], variances: Sequence[float]) -> t
         for metric, variance in zip(metrics, variances, strict=True)
         if metric.is_log and variance
     ]
-    if len(known) < _MIN_METRICS_TO_POOL:
+    if len(known) < _MIN_METRICS_TO_POOL_VARIANCE:
         return 0.0, 0.0
     # digamma(x) - log x = -1/2x - 1/12x², trigamma(x) = 1/x + 1/2x² + 1/6x³
     levels = [log + 0.5 / half + 1 / (12 * half * half) for log, half in known]

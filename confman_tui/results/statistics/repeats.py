@@ -16,11 +16,11 @@ from confman_tui.results.statistics.noise import spread
 from confman_tui.results.thresholds.evaluation import worst
 
 MEASURES: tuple[Measure, ...] = get_args(Measure)
-MAX_BROKEN_KEYS = 1000
-VERDICT_COUNTS = ("acknowledged", "refused", "unknown", "lost", "stale", "recovered", "phantom", "checked")
-_OPTIONAL_COUNTS = ("diverged", "not_caught_up", "unproven", "late", "unread", "by_probe")
+MAX_LISTED_VIOLATIONS = 1000
+VERIFICATION_COUNT_FIELDS = ("acknowledged", "refused", "unknown", "lost", "stale", "recovered", "phantom", "checked")
+_OPTIONAL_VERIFICATION_COUNT_FIELDS = ("diverged", "not_caught_up", "unproven", "late", "unread", "by_probe")
 """Counts that may be missing in documents of early versions."""
-_READS_COUNTS = (
+_READ_CHECK_COUNT_FIELDS = (
     *("reads", "refused", "writes", "registers", "stale", "stale_unready"),
     *("read_your_writes_broken", "monotonic_broken", "wrong"),
 )
@@ -83,9 +83,12 @@ def merge_verifications(verdicts: Iterable[Verification | None]) -> Verification
         nodes_read=fewest.nodes_read,
         nodes=fewest.nodes,
         asked=any(verdict.asked for verdict in given),
-        **{name: sum(getattr(verdict, name) for verdict in given) for name in (*VERDICT_COUNTS, *_OPTIONAL_COUNTS)},
+        **{
+            name: sum(getattr(verdict, name) for verdict in given)
+            for name in (*VERIFICATION_COUNT_FIELDS, *_OPTIONAL_VERIFICATION_COUNT_FIELDS)
+        },
         seconds=sum(verdict.seconds for verdict in given),
-        broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MAX_BROKEN_KEYS],
+        broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MAX_LISTED_VIOLATIONS],
         note="; ".join(dict.fromkeys(verdict.note for verdict in given if verdict.note)),
         without=tuple(dict.fromkeys(chain.from_iterable(verdict.without for verdict in given))),
     )
@@ -99,12 +102,12 @@ def merge_reads_verdicts(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdic
     oldest = max(given, key=lambda verdict: verdict.oldest_s or 0.0)
     orders = {verdict.linearizable for verdict in given}
     return ReadsVerdict(
-        **{name: sum(getattr(verdict, name) for verdict in given) for name in _READS_COUNTS},
+        **{name: sum(getattr(verdict, name) for verdict in given) for name in _READ_CHECK_COUNT_FIELDS},
         linearizable=False if False in orders else None if None in orders else True,
         stale_by_node=dict(sum((Counter(verdict.stale_by_node) for verdict in given), Counter())),
         oldest_s=oldest.oldest_s,
         oldest_uncertainty_s=oldest.oldest_uncertainty_s,
-        broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MAX_BROKEN_KEYS],
+        broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MAX_LISTED_VIOLATIONS],
         enough=all(verdict.enough for verdict in given),
         note="; ".join(dict.fromkeys(verdict.note for verdict in given if verdict.note)),
         promised=oldest.promised,

@@ -52,7 +52,7 @@ def t_tails(t: float, freedom: float) -> float:
     return _incomplete_beta(freedom / 2, 0.5, t * t / (freedom + t * t))
 
 
-def t_probability(t: float, freedom: float) -> float:
+def t_probability_within(t: float, freedom: float) -> float:
     return 1 - t_tails(t, freedom)
 
 
@@ -67,11 +67,11 @@ def _incomplete_beta(a: float, b: float, rest: float) -> float:
     log_front = math.lgamma(a + b) - math.lgamma(a) - math.lgamma(b) + a * math.log1p(-rest) + b * math.log(rest)
     front = math.exp(log_front)
     if x < (a + 1) / (a + b + 2):
-        return front * _beta_fraction(a, b, x) / a
-    return 1 - front * _beta_fraction(b, a, rest) / b
+        return front * _beta_continued_fraction(a, b, x) / a
+    return 1 - front * _beta_continued_fraction(b, a, rest) / b
 
 
-def _beta_fraction(a: float, b: float, x: float) -> float:
+def _beta_continued_fraction(a: float, b: float, x: float) -> float:
     tiny = 1e-300
     above, below = 1.0, 1 / ((1 - (a + b) * x / (a + 1)) or tiny)
     value = below
@@ -93,11 +93,11 @@ def t_quantile(freedom: float, confidence: float = CONFIDENCE) -> float:
     if freedom < 1 or not 0 < confidence < 1:
         raise ValueError("at least one degree of freedom, and a probability between 0 and 1")
     low, high = 0.0, 1.0
-    while t_probability(high, freedom) < confidence:
+    while t_probability_within(high, freedom) < confidence:
         high *= 2
     while high - low > 1e-9 * max(1.0, high):
         middle = (low + high) / 2
-        if t_probability(middle, freedom) < confidence:
+        if t_probability_within(middle, freedom) < confidence:
             low = middle
         else:
             high = middle
@@ -154,8 +154,10 @@ class _Differences:
     def __init__(self, old: Sequence[float], new: Sequence[float]) -> None:
         # whole numbers, because sums of floats are rounded
         ratios = [[float(value).as_integer_ratio() for value in sorted(side)] for side in (old, new)]
-        self._unit = max(below for side in ratios for _, below in side)
-        self._old, self._new = ([above * (self._unit // below) for above, below in side] for side in ratios)
+        self._common_denominator = max(below for side in ratios for _, below in side)
+        self._old, self._new = (
+            [above * (self._common_denominator // below) for above, below in side] for side in ratios
+        )
 
     def at(self, place: int) -> float:
         """Return the difference at this index in ascending order, counted from 0."""
@@ -173,12 +175,12 @@ class _Differences:
                 continue
             up_to = [bisect_right(new, before + middle) for before in old]
             if place < sum(up_to):
-                return middle / self._unit
+                return middle / self._common_denominator
             first = list(map(max, first, up_to))
         left = sorted(
             after - before for before, low, high in zip(old, first, end, strict=True) for after in new[low:high]
         )
-        return left[place - sum(first)] / self._unit
+        return left[place - sum(first)] / self._common_denominator
 
 
 def rank_sum_p(old: Sequence[float], new: Sequence[float]) -> float:

@@ -20,13 +20,13 @@ from confman_tui.results.formatting import iso
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind
 from confman_tui.results.statistics.repeats import runs_of
 from confman_tui.results.store.manifest import ClusterInfo, Manifest, MonitoringInfo, write_manifest
-from confman_tui.results.store.manifest_fields import manifest_fields_of, outcome_fields, series_run_metrics
-from confman_tui.results.store.process_info import machine_of, packages_of
+from confman_tui.results.store.manifest_fields import manifest_fields_of, series_run_metrics, verdict_fields_of_result
+from confman_tui.results.store.process_info import machine_of, package_versions
 from confman_tui.results.store.run_folder import RUNS, id_for
 from confman_tui.settings.scenarios import DRILL_NAME
 
-_SERIES = ("_users.json", "_payload.json", "-sweep.json")
-_RUN_ID = "run_id"
+_SERIES_FILE_SUFFIXES = ("_users.json", "_payload.json", "-sweep.json")
+_RUN_ID_FIELD = "run_id"
 """The JSON field that names a result's run folder. Results without it have not been migrated yet."""
 
 
@@ -34,10 +34,10 @@ def migrate_early_results(output_dir: Path) -> Iterator[str]:
     """Copy each 0.1.0 result into ``runs/``, yielding a sentence per failure. The original file stays and gets the
     run's ID, so that a run that is removed later does not come back."""
     for path in sorted(output_dir.glob("[!.]*.json")):
-        if not path.name.endswith(("_summary.json", *_SERIES)):
+        if not path.name.endswith(("_summary.json", *_SERIES_FILE_SUFFIXES)):
             continue
         try:
-            if f'"{_RUN_ID}"'.encode() not in path.read_bytes():
+            if f'"{_RUN_ID_FIELD}"'.encode() not in path.read_bytes():
                 _migrate_file(path)
         except OSError as error:
             yield f"{path} is not among the runs: {os_error_text(error)}"
@@ -49,7 +49,7 @@ def migrate_early_results(output_dir: Path) -> Iterator[str]:
 
 def _migrate_file(path: Path) -> None:
     document = read_json(path, "result")
-    if path.name.endswith(_SERIES):
+    if path.name.endswith(_SERIES_FILE_SUFFIXES):
         series, result = read_series(path), None
         manifest, stem = _series_manifest(series), path.name.removesuffix(".json").removesuffix(f"_{series.kind}")
     else:
@@ -66,13 +66,13 @@ def _migrate_file(path: Path) -> None:
                 shutil.copy2(file, partial)
             if result is not None and manifest.kind == "drill":
                 ended = _migrate_drill(partial / f"{stem}.json", result)
-                metrics = msgspec.structs.replace(manifest.figures, **outcome_fields(ended))
+                metrics = msgspec.structs.replace(manifest.figures, **verdict_fields_of_result(ended))
                 manifest = msgspec.structs.replace(manifest, figures=metrics)
             write_manifest(partial, manifest)
             partial.rename(folder)
         finally:
             shutil.rmtree(partial, ignore_errors=True)
-    write_json(path, {**document, _RUN_ID: folder.name})
+    write_json(path, {**document, _RUN_ID_FIELD: folder.name})
 
 
 def _run_manifest(result: ScenarioResult) -> Manifest:
@@ -135,7 +135,7 @@ def _environment_fields(document: dict[str, Any]) -> dict[str, Any]:
     return {
         "workers": settings["workers"] + settings["expect_workers"],
         "watch": MonitoringInfo(poll_s=poll_s, alert_s=poll_s, probe_s=settings["probe_s"]),
-        "versions": packages_of(versions),
+        "versions": package_versions(versions),
         "machine": machine_of(document["machine"], versions),
         "cluster": ClusterInfo(
             nodes=tuple(document["cluster"]["nodes"]), entry=settings["host"], demo=demo, fsync=False if demo else None

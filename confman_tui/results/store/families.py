@@ -14,7 +14,7 @@ SERIES_KINDS = ("series", "sweep")
 """The kinds of runs that have steps. A capacity search is a series."""
 
 
-def folded_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
+def collapsed_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
     """Return, by series ID, the steps that the run list collapses into their series' row. A failed step keeps its own
     row unless the series has failed too; an aborted series does not count as failed."""
     by_id = {run.id: run for run in runs}
@@ -28,7 +28,7 @@ def folded_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
     return folded
 
 
-def steps_text(series: Manifest, count: int) -> str:
+def step_count_text(series: Manifest, count: int) -> str:
     return f"{count:,} {'trial' if series.objective else 'step'}{'s' * (count != 1)}"
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 _MAX_SYMBOLIC_REFS = 5
 _MAX_FILE_BYTES = 4 * 1024 * 1024
-_COMMIT_ID = r"[0-9a-f]{40}|[0-9a-f]{64}"
+_COMMIT_ID_PATTERN = r"[0-9a-f]{40}|[0-9a-f]{64}"
 
 
 def commit_of(folder: Path) -> tuple[str, str]:
@@ -16,7 +16,7 @@ def commit_of(folder: Path) -> tuple[str, str]:
         here = folder.absolute()
         for above in (here, *here.parents):
             if (found := _git_folder(above / ".git")) is not None:
-                return _head(found)
+                return _head_commit_and_branch(found)
     except (OSError, ValueError):
         pass  # an unreadable repository counts as none, and a folder that was removed has none
     return "", ""
@@ -32,7 +32,7 @@ def _git_folder(path: Path) -> Path | None:
     return (path.parent / named[1]) if named else None
 
 
-def _head(git: Path) -> tuple[str, str]:
+def _head_commit_and_branch(git: Path) -> tuple[str, str]:
     # files shared between worktrees are in another folder
     common = git / "commondir"
     shared = (git / _read_text(common).strip()) if common.is_file() else git
@@ -41,7 +41,7 @@ def _head(git: Path) -> tuple[str, str]:
         value = _read_ref(git, shared, name)
         named = re.fullmatch(r"ref: (refs/[^\s]+)", value)
         if named is None:
-            commit = value if re.fullmatch(_COMMIT_ID, value) else ""
+            commit = value if re.fullmatch(_COMMIT_ID_PATTERN, value) else ""
             return commit, name.removeprefix("refs/heads/") if name != "HEAD" else ""
         name = named[1]
         if ".." in name:

@@ -27,11 +27,11 @@ class LatencyLog:
         self._stream: TextIO | None = None
         try:
             self._stream = path.open("w", encoding="ascii")
-            self._begin(self._stream)
+            self._write_header(self._stream)
         except OSError as error:
             self._give_up(error)
 
-    def _begin(self, stream: TextIO) -> None:
+    def _write_header(self, stream: TextIO) -> None:
         self._writer = HistogramLogWriter(stream)
         self._writer.output_comment("[Histogram of latencies in microseconds, recorded by confman-tui]")
         self._writer.output_log_format_version()

@@ -12,9 +12,9 @@ import msgspec
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.series_files import series_document
-from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds, wrapped
+from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds, wrap_for_terminal
 from confman_tui.results.monitoring_text import polling_text
-from confman_tui.results.store.families import folded_steps, step_value, steps_text
+from confman_tui.results.store.families import collapsed_steps, step_count_text, step_value
 from confman_tui.results.store.loader import OpenedRun, open_run
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import RunStore, StoredRun, is_in_progress
@@ -54,10 +54,10 @@ def list_runs(store: RunStore, settings: Settings) -> str:
 
 
 def _list_lines(runs: Sequence[Manifest]) -> list[str]:
-    folded = folded_steps(runs)
+    folded = collapsed_steps(runs)
     hidden = {step.id for steps in folded.values() for step in steps}
     rows = [run for run in runs if run.id not in hidden]
-    notes = {run.id: f" ({steps_text(run, len(folded[run.id]))})" for run in rows if run.id in folded}
+    notes = {run.id: f" ({step_count_text(run, len(folded[run.id]))})" for run in rows if run.id in folded}
     hint = [f"`{PROGRAM} runs show ID` lists the steps or trials of a row"] * bool(folded)
     return [*_table_lines(rows, ("run", "label", "cluster"), map(_row, rows), notes), *hint]
 
@@ -100,7 +100,7 @@ def _results_text(run: OpenedRun) -> str:
         return drill_table(run.drill)
     if run.series is not None:
         return series_table(run.series)
-    return "\n".join(map(wrapped, run.problems)) or (results_table([run.result]) if run.result else "")
+    return "\n".join(map(wrap_for_terminal, run.problems)) or (results_table([run.result]) if run.result else "")
 
 
 def run_details_json(run: StoredRun) -> str:

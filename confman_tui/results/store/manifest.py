@@ -10,7 +10,7 @@ import msgspec
 
 from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json, to_json, write_json
 from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.verdict import NO_ROUND, NO_SUCCESS
+from confman_tui.results.verdict import NO_ROUND_CHECKED, NO_SUCCESS
 
 SCHEMA_VERSION = 3
 """Version of ``run.json``, to be raised by one with every addition."""
@@ -212,7 +212,7 @@ def fix_legacy_drill_reason(manifest: Manifest) -> Manifest:
     metrics = manifest.figures
     if manifest.kind != "drill" or NO_SUCCESS not in metrics.reasons:
         return manifest
-    reasons = tuple(NO_ROUND if word == NO_SUCCESS else word for word in metrics.reasons)
+    reasons = tuple(NO_ROUND_CHECKED if word == NO_SUCCESS else word for word in metrics.reasons)
     metrics = msgspec.structs.replace(metrics, reasons=reasons, verdict=reasons[0])
     return msgspec.structs.replace(manifest, figures=metrics)
 

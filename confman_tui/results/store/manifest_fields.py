@@ -10,7 +10,7 @@ from confman_tui.results.store.manifest import ManifestMetrics, MonitoringInfo
 from confman_tui.results.verdict import Verdict, short_reason, verdict_of
 
 
-def outcome_fields(ended: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
+def verdict_fields_of_result(ended: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
     return verdict_fields(verdict_of(ended))
 
 
@@ -59,7 +59,7 @@ def scenario_run_metrics(result: ScenarioResult) -> ManifestMetrics:
         longest_without_writes_s=max((one.seconds for one in result.outages), default=None),
         client_stall_s=outcome.client_stall_s,
         lost=verification.lost if verification is not None and verification.conclusive else None,
-        **outcome_fields(result),
+        **verdict_fields_of_result(result),
     )
 
 
@@ -78,5 +78,5 @@ def series_run_metrics(series: RunSeries) -> ManifestMetrics:
         longest_without_writes_s=max((item.seconds for one in results for item in one.outages), default=None),
         client_stall_s=max((one.stall.seconds for one in results if one.stall), default=None),
         lost=sum(one.lost for one in verified) if verified else None,
-        **outcome_fields(series),
+        **verdict_fields_of_result(series),
     )

@@ -30,7 +30,7 @@ class RunEnvironment:
 def collect_environment() -> RunEnvironment:
     commit, branch = commit_of(Path())
     return RunEnvironment(
-        versions=packages_of(versions()),
+        versions=package_versions(versions()),
         machine=machine_of(machine(), versions()),
         git_commit=commit,
         git_branch=branch,
@@ -39,7 +39,7 @@ def collect_environment() -> RunEnvironment:
     )
 
 
-def packages_of(versions: Mapping[str, str]) -> dict[str, str]:
+def package_versions(versions: Mapping[str, str]) -> dict[str, str]:
     return {name: version for name, version in versions.items() if name not in ("python", "platform")}
 
 

@@ -25,7 +25,7 @@ from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.store.early_results import migrate_early_results
 from confman_tui.results.store.families import SERIES_KINDS, Families, without_copies
 from confman_tui.results.store.manifest import FILE_NAME, Manifest, read_manifest, write_manifest
-from confman_tui.results.store.manifest_fields import outcome_fields
+from confman_tui.results.store.manifest_fields import verdict_fields_of_result
 from confman_tui.results.store.run_folder import RUNS
 from confman_tui.results.verdict import OVERLOAD_CODES, State
 
@@ -113,7 +113,9 @@ def read_manifest_with_verdict(folder: Path) -> Manifest:
         return manifest
     if ended is None:
         return manifest
-    return msgspec.structs.replace(manifest, figures=msgspec.structs.replace(manifest.figures, **outcome_fields(ended)))
+    return msgspec.structs.replace(
+        manifest, figures=msgspec.structs.replace(manifest.figures, **verdict_fields_of_result(ended))
+    )
 
 
 def _is_trial(step: Manifest, folder: Path) -> bool:
@@ -166,7 +168,7 @@ class RunStore:
     def find(self, text: str) -> StoredRun:
         """Find a run by directory, unique part of its ID, or ``latest`` (the newest run or series). Raises
         UsageError."""
-        return _in_directory(text) or self._find_among(self.runs(), text)
+        return _run_in_directory(text) or self._find_among(self.runs(), text)
 
     def _find_among(self, runs: Sequence[Manifest], text: str) -> StoredRun:
         if not runs:
@@ -174,11 +176,11 @@ class RunStore:
                 f"no runs are saved in {self.output_dir}; a run with --headless or in the TUI creates some"
             )
         if text == LATEST:
-            return self._stored(next((one for one in runs if one.id == runs[0].parent), runs[0]))
+            return self._to_stored_run(next((one for one in runs if one.id == runs[0].parent), runs[0]))
         for fits in (str.__eq__, str.startswith, str.__contains__):
             found = [one for one in runs if text and fits(one.id, text)]
             if len(found) == 1:
-                return self._stored(found[0])
+                return self._to_stored_run(found[0])
             if found:
                 names = ", ".join(one.id for one in found[:_MAX_CANDIDATES_SHOWN])
                 more = f" and {len(found) - _MAX_CANDIDATES_SHOWN:,} more" if len(found) > _MAX_CANDIDATES_SHOWN else ""
@@ -187,13 +189,14 @@ class RunStore:
             f"no run in {self.output_dir} has the id '{one_line(text, 80)}'; `confman-tui runs` lists them"
         )
 
-    def _stored(self, manifest: Manifest) -> StoredRun:
+    def _to_stored_run(self, manifest: Manifest) -> StoredRun:
         return StoredRun(manifest, self.folder / manifest.id)
 
     def labelled(self, label: str) -> tuple[StoredRun, ...]:
         """Return the runs with this label, newest first and without copies."""
         return tuple(
-            self._stored(one) for one in sorted(without_copies(self.runs(label=label)), key=_start_order, reverse=True)
+            self._to_stored_run(one)
+            for one in sorted(without_copies(self.runs(label=label)), key=_start_order, reverse=True)
         )
 
     def repeats(self, run: StoredRun) -> tuple[StoredRun, ...]:
@@ -219,7 +222,7 @@ class RunStore:
         found: dict[str, StoredRun] = {}
         runs = cache(self.runs)
         for text in ids:
-            run = _in_directory(text) or self._find_among(runs(), text)
+            run = _run_in_directory(text) or self._find_among(runs(), text)
             # a directory elsewhere may hold the user's own files
             if run.folder.parent.name != RUNS and run.folder.parent != Path(os.path.realpath(self.folder)):
                 raise UsageError(f"{run.folder} is not removed: only runs in a directory called {RUNS} are")
@@ -240,10 +243,10 @@ class RunStore:
 
     def prune(self, keep: int) -> tuple[str, ...]:
         """Delete the `prunable` runs and return their IDs. Raises ResultsError at the first failure."""
-        return remove_runs([self._stored(one) for one in self.prunable(keep)])
+        return remove_runs([self._to_stored_run(one) for one in self.prunable(keep)])
 
 
-def _in_directory(text: str) -> StoredRun | None:
+def _run_in_directory(text: str) -> StoredRun | None:
     """Return the run in this directory, or None if the text may be an id; raises UsageError for any other path."""
     # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
     if text and os.path.lexists(Path(text, FILE_NAME)):

@@ -15,7 +15,7 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.series_files import save_series
 from confman_tui.results.files.summary import save_result
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.store.manifest_fields import manifest_fields_of, outcome_fields, series_run_metrics
+from confman_tui.results.store.manifest_fields import manifest_fields_of, series_run_metrics, verdict_fields_of_result
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.settings import Settings
 
@@ -35,7 +35,7 @@ class ResultWriter:
     def save_scenario(self, result: ScenarioResult) -> None:
         """Save one repeat's result in its folder and mark the run complete, unless it is a drill that awaits its
         rounds."""
-        if folder := self._present_folder():
+        if folder := self._folder_unless_removed():
             with self._reporting_errors():
                 files = tuple(map(str, sorted(folder.path.glob("[!.]*"))))
                 save_result(replace(result, files=files), self.settings, self.cluster(), folder.path)
@@ -56,18 +56,19 @@ class ResultWriter:
 
     def drill(self, ended: DrillEnded) -> None:
         """Save a drill's result in the run's folder and in the output folder."""
-        if folder := self._present_folder():
+        if folder := self._folder_unless_removed():
             with self._reporting_errors():
                 save_drill(ended, folder.path, self.settings.tier, self.cluster())
                 folder.update(
-                    complete=True, figures=msgspec.structs.replace(folder.manifest.figures, **outcome_fields(ended))
+                    complete=True,
+                    figures=msgspec.structs.replace(folder.manifest.figures, **verdict_fields_of_result(ended)),
                 )
         with self._reporting_errors():
             save_drill(ended, self.settings.output_dir, self.settings.tier, self.cluster())
 
     def series(self, series: RunSeries, **manifest: Any) -> RunSeries:
         """Save and publish a series, and return it with the file names. Keyword arguments update its manifest."""
-        if folder := self._present_folder():
+        if folder := self._folder_unless_removed():
             with self._reporting_errors():
                 save_series(replace(series, files=()), self.settings, self.cluster(), folder.path)
                 metrics = series_run_metrics(series)
@@ -76,7 +77,7 @@ class ResultWriter:
             return save_series(series, self.settings, self.cluster())
         return series
 
-    def _present_folder(self) -> RunFolder | None:
+    def _folder_unless_removed(self) -> RunFolder | None:
         folder = self.folder
         return None if folder is None or (folder.manifest.complete and folder.removed) else folder
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui.checks.reads.availability import NodeAvailability
-from confman_tui.results.formatting import short_node
+from confman_tui.results.formatting import node_display_name
 from confman_tui.results.model import ScenarioResult
 
 
@@ -19,7 +19,7 @@ def unserved_text(one: NodeAvailability) -> str:
 
 def unserved_lines(results: Sequence[ScenarioResult]) -> list[str]:
     return [
-        f"{result.name}: {short_node(one.node)} {text}"
+        f"{result.name}: {node_display_name(one.node)} {text}"
         for result in results
         for one in result.availability
         if (text := unserved_text(one))

@@ -12,18 +12,18 @@ from confman_tui.results.formatting import (
     NOTHING,
     count,
     hundredths,
+    node_display_name,
     one_line,
     rounded,
-    short_node,
-    wrapped,
+    wrap_for_terminal,
 )
 from confman_tui.results.model import DrillEnded, DrillRound
 from confman_tui.results.statistics.drill_rounds import (
-    SINCE_FAULT,
+    TIMES_SINCE_FAULT,
     distributions,
     downtimes,
     round_metrics,
-    spread_rows,
+    statistic_names_to_show,
 )
 from confman_tui.results.tables.availability_text import unserved_text
 from confman_tui.results.tables.election_text import STEP_NAMES, term_text
@@ -31,7 +31,7 @@ from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.results.thresholds.text import threshold_line
 from confman_tui.results.timeline.run_timeline import NodeNamer, stalled_writes_text
-from confman_tui.results.verdict import bare_text, verdict_of
+from confman_tui.results.verdict import text_without_drill_prefix, verdict_of
 from confman_tui.settings.fault_kinds import ENDS_PROCESS
 
 _STEP_TITLES = tuple(
@@ -53,22 +53,22 @@ def drill_table(ended: DrillEnded) -> str:
     lines = finding_lines([ended])
     summaries = {finding.summary for finding in findings_of(ended)}
     for reason in verdict_of(ended).reasons:
-        if (text := bare_text(reason)) not in summaries and reason.code != EXIT_THRESHOLD:
+        if (text := text_without_drill_prefix(reason)) not in summaries and reason.code != EXIT_THRESHOLD:
             lines.append(f"{'✗' if reason.code else '▲'} {one_line(text, 600)}")
     # It goes without saying for a node that we shut down.
     ended_by_us = {one.fault.node for one in ended.rounds if one.fault and one.fault.kind in ENDS_PROCESS}
     others = [one for one in ended.availability if one.node not in ended_by_us]
-    lines += [f"{short_node(one.node)} {words}" for one in others if (words := unserved_text(one))]
+    lines += [f"{node_display_name(one.node)} {words}" for one in others if (words := unserved_text(one))]
     if ended.thresholds:
         lines += ["thresholds:", *(f"  {threshold_line(threshold)}" for threshold in ended.thresholds)]
-    return "\n\n".join([*(tables or ["no round was run"]), "\n".join(map(wrapped, lines))]).rstrip()
+    return "\n\n".join([*(tables or ["no round was run"]), "\n".join(map(wrap_for_terminal, lines))]).rstrip()
 
 
-def rounds_table(rounds: Sequence[DrillRound], name: NodeNamer = short_node) -> Table:
+def rounds_table(rounds: Sequence[DrillRound], name: NodeNamer = node_display_name) -> Table:
     """Tabulate the timings of a drill's rounds, with summary statistics or, for a rolling restart, the total
     downtime."""
-    table = (_rolling_table if any(one.rolling for one in rounds) else _election_table)(rounds, name)
-    notes = [*(note for one in rounds for note in _notes(one, name)), *table.notes]
+    table = (_rolling_restart_table if any(one.rolling for one in rounds) else _election_table)(rounds, name)
+    notes = [*(note for one in rounds for note in _round_notes(one, name)), *table.notes]
     if errors := [round_metrics(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
         precision = f"± {max(errors):.2f} s; " * any(downtimes(rounds)) + f"gaps under {MIN_WINDOW_S:g} s count as 0"
         notes.append(f"downtime: seconds in which the cluster accepted no write ({precision})")
@@ -80,20 +80,20 @@ def rounds_table(rounds: Sequence[DrillRound], name: NodeNamer = short_node) -> 
 
 
 def _election_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
-    measures = (*SINCE_FAULT, *_CLIENT_IMPACT_COLUMNS.values())
+    measures = (*TIMES_SINCE_FAULT, *_CLIENT_IMPACT_COLUMNS.values())
     rows = [
         (
             _round_label(one),
             str(one.fault.kind) if one.fault else NOTHING,
-            _node(one, name),
-            *_cells(one, measures),
+            _faulted_node_name(one, name),
+            *_metric_cells(one, measures),
             _term_change(one),
         )
         for one in rounds
     ]
     if (checked := len(downtimes(rounds))) > 1:
         spread = distributions(rounds)
-        for key in spread_rows(checked):
+        for key in statistic_names_to_show(checked):
             rows.append((key, "", "", *(hundredths(spread[measure][key]) for measure in measures), ""))
     heading = ("round", "fault", "node", *_STEP_TITLES, *_CLIENT_IMPACT_COLUMNS, "term")
     spare = ("agreed", "term", "detected", "90 % rate", "write ok", "elected")
@@ -102,7 +102,7 @@ def _election_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
     )
 
 
-def _rolling_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
+def _rolling_restart_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
     rows = []
     for one in rounds:
         learner = one.return_s is not None and one.votes_s is None
@@ -114,10 +114,10 @@ def _rolling_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
         rows.append(
             (
                 _round_label(one),
-                _node(one, name),
+                _faulted_node_name(one, name),
                 role,
                 change,
-                *_cells(one, _CLIENT_IMPACT_COLUMNS.values()),
+                *_metric_cells(one, _CLIENT_IMPACT_COLUMNS.values()),
                 hundredths(one.votes_s),
             )
         )
@@ -138,11 +138,11 @@ def _round_label(round_: DrillRound) -> str:
     return f"{round_.number}{' ?' * (not round_.judged)}"
 
 
-def _node(round_: DrillRound, name: NodeNamer) -> str:
+def _faulted_node_name(round_: DrillRound, name: NodeNamer) -> str:
     return one_line(name(round_.fault.node), 21) if round_.fault else NOTHING
 
 
-def _cells(round_: DrillRound, measures: Iterable[str]) -> list[str]:
+def _metric_cells(round_: DrillRound, measures: Iterable[str]) -> list[str]:
     metrics = round_metrics(round_)
     return [hundredths(metrics[measure]) for measure in measures]
 
@@ -152,12 +152,12 @@ def _term_change(round_: DrillRound) -> str:
     return term_text(election, "→") if election else NOTHING
 
 
-def _notes(round_: DrillRound, name: NodeNamer) -> Iterator[str]:
+def _round_notes(round_: DrillRound, name: NodeNamer) -> Iterator[str]:
     head, election = f"round {round_.number}", round_.election
     if not round_.judged:
         yield f"{head} inconclusive: {round_.reason}"
     if round_.no_return:
-        yield f"{head}: {_node(round_, name)} {round_.no_return}"
+        yield f"{head}: {_faulted_node_name(round_, name)} {round_.no_return}"
     if election is not None and election.transfer and not round_.rolling:
         yield f"{head}: the leader handed over (leadership transfer), so no election timeout had to pass"
     if election is not None and election.stuck_writes:
@@ -166,17 +166,23 @@ def _notes(round_: DrillRound, name: NodeNamer) -> Iterator[str]:
         yield f"{head}: the leader was lost again {round_.back.election_s:.2f} s after the node was brought back"
 
 
-def recovery_table(rounds: Sequence[DrillRound], name: NodeNamer = short_node) -> Table:
+def recovery_table(rounds: Sequence[DrillRound], name: NodeNamer = node_display_name) -> Table:
     rows = []
     for one in rounds:
         if one.back is not None or one.return_s is not None:
             back = one.back
-            steps = _cells(one, ("back_answers_s", "back_follows_s", "return_s"))
+            steps = _metric_cells(one, ("back_answers_s", "back_follows_s", "return_s"))
             dip = NOTHING if back is None or back.dip_s is None else "none"
             if back is not None and back.dip_s:
                 dip = f"{back.dip_s:.2f} at {100 * (back.dip_share or 0.0):.0f} %"
             rows.append(
-                (str(one.number), _node(one, name), *steps, dip, count(back.writes_failed) if back else NOTHING)
+                (
+                    str(one.number),
+                    _faulted_node_name(one, name),
+                    *steps,
+                    dip,
+                    count(back.writes_failed) if back else NOTHING,
+                )
             )
     heading = ("round", "recovery of", "responded", "followed", "caught up", "dip", "failed")
     return Table(

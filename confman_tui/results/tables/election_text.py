@@ -11,7 +11,7 @@ from confman_tui.results.formatting import (
     NOTHING,
     clock_time,
     hundredths,
-    short_node,
+    node_display_name,
 )
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.model import NO_TABLE, Table
@@ -48,7 +48,7 @@ def step_ends(election: Election) -> dict[int, float]:
     return {place: end if STEPS[place] is STEPS[-1] else min(end, first) for place, end in seen}
 
 
-def short_cause(election: Election, name: NodeNamer = short_node) -> str:
+def short_cause(election: Election, name: NodeNamer = node_display_name) -> str:
     """Return a label such as ``kill :6100``, ``:6100 gone`` or ``spurious, :6100``."""
     if election.fault is not None:
         return f"{election.fault.kind} {name(election.fault.node)}"
@@ -73,7 +73,7 @@ def incidents_table(happened: Sequence[Incident], began: float) -> Table:
     return Table.of_pairs("What happened", *((f"{one.at - began:.2f} s", one.text) for one in happened))
 
 
-def elections_table(elections: Sequence[Election], name: NodeNamer = short_node) -> Table:
+def elections_table(elections: Sequence[Election], name: NodeNamer = node_display_name) -> Table:
     fields = {label: field for field, label in STEP_NAMES.items() if field != "detected_s"}
     rows = [
         (

@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 from confman_tui.history.finding import Bar, Evidence, Finding
-from confman_tui.results.formatting import one_line, short_node
+from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.tables.model import Table
 from confman_tui.results.timeline.run_timeline import NodeNamer
 
 _MIN_AXIS_WIDTH = 12
 
 
-def lane_name(bar: Bar, name: NodeNamer = short_node) -> str:
+def lane_name(bar: Bar, name: NodeNamer = node_display_name) -> str:
     return one_line(name(bar.lane) if bar.lane.startswith(("http://", "https://")) else bar.lane, 24)
 
 
-def axis_lines(evidence: Evidence, width: int, name: NodeNamer = short_node) -> list[tuple[str, bool]]:
+def axis_lines(evidence: Evidence, width: int, name: NodeNamer = node_display_name) -> list[tuple[str, bool]]:
     """Return one text line per event with whether that event is a violation, followed by the line of the time axis."""
     bars = evidence.bars
     if not bars:

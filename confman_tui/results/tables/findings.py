@@ -9,7 +9,7 @@ from confman_tui.results.findings import AnyResult, findings_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.model import Table, Tone
-from confman_tui.results.task_errors import CHECK as LOCUSTFILE
+from confman_tui.results.task_errors import LOCUSTFILE_CHECK as LOCUSTFILE
 
 GLYPHS = {
     FindingStatus.PASSED: "✓",
@@ -17,7 +17,7 @@ GLYPHS = {
     FindingStatus.INCONCLUSIVE: "?",
     FindingStatus.FAILED: "✗",
 }
-_EVIDENCE_SHOWN, _TRACEBACK_LINES = 2, 33
+_MAX_EVIDENCE_LINES, _TRACEBACK_LINES = 2, 33
 _TONES: dict[FindingStatus, Tone] = {FindingStatus.PASSED: "good", FindingStatus.FAILED: "bad"}
 
 
@@ -34,7 +34,7 @@ def finding_lines(results: Sequence[AnyResult]) -> list[str]:
         for finding, name in [pair for pair in bad if pair[0].check == whole.check] or [(whole, "")]:
             lines.append(f"{GLYPHS[finding.status]} {finding_line(finding, name)}")
             if finding.status is FindingStatus.FAILED:
-                shown = _TRACEBACK_LINES if finding.check == LOCUSTFILE else _EVIDENCE_SHOWN
+                shown = _TRACEBACK_LINES if finding.check == LOCUSTFILE else _MAX_EVIDENCE_LINES
                 lines += [f"  {one_line(note, 600)}" for note in finding.evidence.notes[:shown]]
     return lines
 

@@ -14,7 +14,7 @@ from confman_tui.cluster.health.model import (
     Severity,
 )
 from confman_tui.cluster.health.record import HealthRecord
-from confman_tui.results.formatting import NOTHING, clock_time, short_node, short_seconds, three_digits
+from confman_tui.results.formatting import NOTHING, clock_time, node_display_name, short_seconds, three_digits
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.settings.values import format_size
 
@@ -32,24 +32,24 @@ def health_headline(health: ClusterHealth) -> str:
         return f"{health.state}: {health.findings[0].text}"
     works = [member.works for member in health.members if member.voter]
     voters = f"{works.count(True)} of {len(works)} voters up"
-    if _size_unknown(health) or (health.size_assumed and len(works) < 3):
+    if _is_cluster_size_unknown(health) or (health.size_assumed and len(works) < 3):
         voters = f"{works.count(True)} up, cluster size unknown"
     unknown = f", {works.count(None)} not observed" if None in works else ""
-    return f"{health.state}: {voters}{unknown}, {tolerance_text(health)}"
+    return f"{health.state}: {voters}{unknown}, {failure_tolerance_text(health)}"
 
 
-def _size_unknown(health: ClusterHealth) -> bool:
+def _is_cluster_size_unknown(health: ClusterHealth) -> bool:
     return any(finding.kind is Problem.MEMBERSHIP_UNKNOWN for finding in health.findings)
 
 
-def tolerance_text(health: ClusterHealth) -> str:
-    if _size_unknown(health):
+def failure_tolerance_text(health: ClusterHealth) -> str:
+    if _is_cluster_size_unknown(health):
         return "failure tolerance unknown"
     count = health.tolerates_at_most
     return f"tolerates {'at most ' * (count > health.tolerates)}{count} more failure{'s' * (count != 1)}"
 
 
-def database_text(member: MemberHealth) -> str:
+def database_size_text(member: MemberHealth) -> str:
     if member.db_bytes is None:
         return ""
     quota = f" / {format_size(member.quota_bytes)} ({member.quota_share:.0%})" if member.quota_bytes else ""
@@ -71,7 +71,7 @@ def _ms(value: float | None) -> str:
 
 _TEXT_COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
     "member": lambda member: member.name,
-    "endpoint": lambda member: short_node(member.endpoint),
+    "endpoint": lambda member: node_display_name(member.endpoint),
     "role": lambda member: member.role.replace("_", " "),
     "checks": _health_checks_text,
     "version": lambda member: member.version,
@@ -80,7 +80,7 @@ _COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
     **_TEXT_COLUMNS,
     "term": lambda member: "" if member.term is None else str(member.term),
     "lag": lambda member: "" if member.lag_entries is None else f"{member.lag_entries:,}",
-    "db size / quota": database_text,
+    "db size / quota": database_size_text,
     "fsync p99": lambda member: _ms(member.fsync_p99_ms),
     "latency": lambda member: _ms(member.latency_ms),
     "alarms": lambda member: "" if member.alarms is None else ",".join(member.alarms) or "none",
@@ -115,7 +115,7 @@ def findings_table(health: ClusterHealth) -> Table:
     return Table.of_pairs("", *pairs)
 
 
-def seen_findings_table(record: HealthRecord) -> Table:
+def findings_history_table(record: HealthRecord) -> Table:
     seen = record.seen
     rows = [
         (

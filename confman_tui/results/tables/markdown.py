@@ -2,13 +2,13 @@
 
 from confman_tui.results.tables.model import Table
 
-_PLAIN = frozenset(" ,.;:/%()=+'\"?±µ·→–…✓✔✖◀-")
+_SAFE_CHARACTERS = frozenset(" ,.;:/%()=+'\"?±µ·→–…✓✔✖◀-")
 """Characters besides letters and digits that need no escaping. ``://`` is escaped to prevent links."""
 
 
 def escaped(text: str) -> str:
     """Escape a text: every character that could be markup becomes a character reference (CommonMark, 2.5)."""
-    found = "".join(c if c.isalnum() or c in _PLAIN else f"&#{ord(c)};" for c in text)
+    found = "".join(c if c.isalnum() or c in _SAFE_CHARACTERS else f"&#{ord(c)};" for c in text)
     found = found.replace("://", "&#58;//").replace("www.", "www&#46;")
     # these make lists and headings at the beginning of a line
     return f"&#{ord(found[0])};{found[1:]}" if found[:1] in ("-", "+", "=") else found

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
-from confman_tui.results.formatting import one_line, wrapped
+from confman_tui.results.formatting import one_line, wrap_for_terminal
 
 WIDTH = 100
 """The greatest width of a printed table, in columns of the terminal."""
@@ -69,7 +69,7 @@ class Table:
         return ["  ".join(f"{one_line(row[at], widths[at]):{forms[at]}}" for at in widths).rstrip() for row in rows]
 
     def text(self, width: int = WIDTH) -> str:
-        return "\n".join([*self.lines(width), *map(wrapped, self.notes)])
+        return "\n".join([*self.lines(width), *map(wrap_for_terminal, self.notes)])
 
 
 NO_TABLE = Table("", (), ())

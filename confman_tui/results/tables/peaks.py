@@ -11,17 +11,19 @@ from confman_tui.settings.scenarios import Scenario, by_name, names
 
 
 def peak_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    unpaced = [one for one in results if one.rate is None and (known := _scenario(one)) and not known.wait_s[1]]
+    unpaced = [
+        one for one in results if one.rate is None and (known := _built_in_scenario(one)) and not known.wait_s[1]
+    ]
     lines = []
     for kind in ("read", "write"):
-        best = max(unpaced, key=lambda result: _rps(result, kind), default=None)
-        if best is not None and _rps(best, kind) > 0:
+        best = max(unpaced, key=lambda result: _successful_rps(result, kind), default=None)
+        if best is not None and _successful_rps(best, kind) > 0:
             how = f"{one_line(best.name, 40)}: {_users_text(best)} without think time" if best.users else best.name
-            lines.append(f"peak {kind} throughput: {rate(_rps(best, kind))} req/s ({how})")
+            lines.append(f"peak {kind} throughput: {rate(_successful_rps(best, kind))} req/s ({how})")
     return [*lines, *_ratio_lines(unpaced)]
 
 
-def _rps(result: ScenarioResult, kind: str) -> float:
+def _successful_rps(result: ScenarioResult, kind: str) -> float:
     lasted = result.outcome.ended - result.outcome.started
     done = result.outcome.reads_ok if kind == "read" else result.outcome.writes_ok
     return done / lasted if lasted > 0 else 0.0
@@ -32,19 +34,19 @@ def _ratio_lines(results: Sequence[ScenarioResult]) -> list[str]:
         (read, write)
         for read in results
         for write in results
-        if _rps(read, "read") > 0 == _rps(read, "write")
-        and _rps(write, "write") > 0 == _rps(write, "read")
+        if _successful_rps(read, "read") > 0 == _successful_rps(read, "write")
+        and _successful_rps(write, "write") > 0 == _successful_rps(write, "read")
         and (read.users, read.payload_bytes) == (write.users, write.payload_bytes)
     ]
     if not pairs:
         return []
-    read, write = max(pairs, key=lambda pair: _rps(pair[0], "read"))
-    ratio = three_digits(_rps(read, "read") / _rps(write, "write"))
+    read, write = max(pairs, key=lambda pair: _successful_rps(pair[0], "read"))
+    ratio = three_digits(_successful_rps(read, "read") / _successful_rps(write, "write"))
     which = f"{one_line(read.name, 40)} to {one_line(write.name, 40)}"
     return [f"reads to writes, {_users_text(read)} each, without think time: {ratio} ({which})"]
 
 
-def _scenario(result: ScenarioResult) -> Scenario | None:
+def _built_in_scenario(result: ScenarioResult) -> Scenario | None:
     return by_name(result.catalogue_name) if result.catalogue_name in names() else None
 
 

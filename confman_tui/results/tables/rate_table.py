@@ -24,7 +24,7 @@ def trials_table(series: RunSeries, found: Capacity) -> Table:
     return Table("Trials", heading, rows, texts=2, optional_columns=("max ms", "p50 ms", "req/s"))
 
 
-def rates_metric(series: RunSeries) -> HeadlineMetric:
+def highest_sustained_rate_summary(series: RunSeries) -> HeadlineMetric:
     """Describe the highest rate at which every request was served in time, and what the next rate achieved."""
     steps = [(point.value, point.results[0]) for point in series.points if not point.results[0].outcome.stopped_early]
     idle_s = min((result.outcome.p50_us or 0 for _, result in steps), default=0) / 1e6

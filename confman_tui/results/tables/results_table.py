@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from itertools import groupby
 
 from confman_tui.load.metrics.failure_rows import failure_rows
-from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, wrapped
+from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, wrap_for_terminal
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.availability_text import unserved_lines
 from confman_tui.results.tables.election_text import election_lines
@@ -14,7 +14,7 @@ from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import WIDTH, Table
 from confman_tui.results.tables.operations import operations_table
 from confman_tui.results.tables.peaks import peak_lines
-from confman_tui.results.tables.run_tables import spread_table
+from confman_tui.results.tables.run_tables import repeat_statistics_table
 from confman_tui.results.tables.sentences import (
     comparison_line,
     first_seconds_line,
@@ -52,11 +52,13 @@ def results_table(results: Sequence[ScenarioResult], *, verbose: bool = True) ->
             *_warnings(of_tier),
             *_generator_bound_lines(of_tier, each=verbose or len(of_tier) == 1),
             *system_caveat_lines(of_tier, verbose=verbose),
-            *(_method_notes(of_tier) if verbose else ()),
+            *(_measurement_notes(of_tier) if verbose else ()),
         ]
         title = [f"tier {one_line(tier, 20)}"] * verbose
         table = [Table("", _HEADING, _rows(of_tier)).text(), *_spread_tables(of_tier)]
-        blocks.append("\n".join([*title, *table, *[""] * bool(lines), *(wrapped(line, WIDTH) for line in lines)]))
+        blocks.append(
+            "\n".join([*title, *table, *[""] * bool(lines), *(wrap_for_terminal(line, WIDTH) for line in lines)])
+        )
     legends = [_LEGEND] * verbose
     if any(result.outcome.uncorrected is not None for result in results):
         legends.append(_OPEN_LOOP_LEGEND)
@@ -71,7 +73,7 @@ def _rows(results: Sequence[ScenarioResult]) -> list[tuple[str, ...]]:
             (
                 one_line(result.name, 40),
                 f"{outcome.requests:,}",
-                _failed(outcome.failures, outcome.requests),
+                _failure_count_text(outcome.failures, outcome.requests),
                 rate(outcome.rps),
                 *(milliseconds(us) for us in (outcome.p50_us, outcome.p95_us, outcome.p99_us, outcome.max_us)),
                 "-" if result.entries_before < 0 else f"{result.entries_before:,}",
@@ -83,11 +85,11 @@ def _rows(results: Sequence[ScenarioResult]) -> list[tuple[str, ...]]:
             latencies = (actual.p50_us, actual.p95_us, actual.p99_us, actual.max_us)
             rows.append(("  uncorrected", "", "", "", *(milliseconds(us) for us in latencies), ""))
         for met, count in failure_rows(outcome.failures_by_cause, outcome.error_texts):
-            rows.append((f"  {one_line(met, 40)}", "", _failed(count, outcome.requests), *[""] * 6))
+            rows.append((f"  {one_line(met, 40)}", "", _failure_count_text(count, outcome.requests), *[""] * 6))
     return rows
 
 
-def _failed(count: int, requests: int) -> str:
+def _failure_count_text(count: int, requests: int) -> str:
     return f"{count:,} ({per_cent(count, requests)})" if count else "0"
 
 
@@ -116,7 +118,7 @@ def _generator_bound_lines(results: Sequence[ScenarioResult], *, each: bool) -> 
     return [f"▲ {names}: generator-bound, not the cluster's limit" + f"; try {advice}" * bool(advice)]
 
 
-def _method_notes(results: Sequence[ScenarioResult]) -> list[str]:
+def _measurement_notes(results: Sequence[ScenarioResult]) -> list[str]:
     notes = peak_lines(results)
     for result in results:
         texts = [users_note(result), payload_note(result), read_back_note(result), rate_note(result)]
@@ -127,6 +129,6 @@ def _method_notes(results: Sequence[ScenarioResult]) -> list[str]:
 
 
 def _spread_tables(results: Sequence[ScenarioResult]) -> list[str]:
-    tables = [table.text() for result in results if (table := spread_table(result))]
+    tables = [table.text() for result in results if (table := repeat_statistics_table(result))]
     about = "95 % confidence: of the mean, by Student's t over the runs; the rows above are of the last run"
     return ["", *tables, about] if tables else []

@@ -14,10 +14,10 @@ from confman_tui.results.formatting import (
     count,
     format_target_rate,
     milliseconds,
+    node_display_name,
     per_cent,
     rate,
     seconds,
-    short_node,
     three_digits,
 )
 from confman_tui.results.latencies import Latencies
@@ -131,7 +131,7 @@ def repeats_table(result: ScenarioResult) -> Table:
     )
 
 
-def spread_table(result: ScenarioResult) -> Table:
+def repeat_statistics_table(result: ScenarioResult) -> Table:
     rows, runs = [], 0
     for name, one in spreads(result).items():
         cells = [format_measure(name, value) for value in (one.median, one.min, one.max, one.mad, one.mean)]
@@ -140,13 +140,13 @@ def spread_table(result: ScenarioResult) -> Table:
             if one.ci95_low is None
             else f"{format_measure(name, one.ci95_low)} … {format_measure(name, one.ci95_high)}"
         )
-        rows.append((f"  {MEASURE_LABELS[name]}", *cells, within, half_width(result, name)))
+        rows.append((f"  {MEASURE_LABELS[name]}", *cells, within, confidence_margin_text(result, name)))
         runs = runs or one.runs
     heading = (f"{result.name}, {runs} runs", "median", "min", "max", "mad", "mean", "95 % confidence", "±")
     return Table("Spread", heading, rows, optional_columns=("mad", "mean", "±", "min", "max"))
 
 
-def half_width(result: ScenarioResult, measure: str) -> str:
+def confidence_margin_text(result: ScenarioResult, measure: str) -> str:
     """Format half of a metric's confidence interval as a percentage of its mean."""
     one = spreads(result).get(measure)
     return f"{(one.ci95_high / one.mean - 1) * 100:.1f} %" if one and one.ci95_high and one.mean else NOTHING
@@ -160,10 +160,10 @@ def failures_table(failed: Mapping[Cause, int], texts: Mapping[str, int], reques
     return Table("Failures by cause", heading, rows, notes[:_MAX_DETAIL_LINES], tones=["bad"] * len(rows))
 
 
-def nodes_table(result: ScenarioResult, name: NodeNamer = short_node) -> Table:
+def nodes_table(result: ScenarioResult, name: NodeNamer = node_display_name) -> Table:
     outcome, lasted = result.outcome, max(result.outcome.ended - result.outcome.started, 1e-9)
     if not outcome.by_node:
-        return node_shares_table(outcome.per_node, name)
+        return requests_per_node_table(outcome.per_node, name)
     rows = [
         (name(one.node), *map(count, (one.reads, one.writes, one.failed)), rate(one.ok / lasted), *latencies)
         for one in outcome.by_node
@@ -175,7 +175,7 @@ def nodes_table(result: ScenarioResult, name: NodeNamer = short_node) -> Table:
     return Table("Requests per node", heading, rows, notes, optional_columns=("p50 ms", "req/s"))
 
 
-def node_shares_table(per_node: Mapping[str, int], name: NodeNamer) -> Table:
+def requests_per_node_table(per_node: Mapping[str, int], name: NodeNamer) -> Table:
     sent = sum(per_node.values())
     rows = [(name(node), count(many), per_cent(many, sent)) for node, many in sorted(per_node.items())]
     return Table("Requests per node", ("node", "requests", "of all"), rows)
@@ -191,7 +191,7 @@ def thresholds_table(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Table
     return Table("Thresholds", (), rows, texts=2, tones=[tones.get(one.state, "bad") for _, one in ordered])
 
 
-def verification_table(v: Verification | None, name: NodeNamer = short_node) -> Table:
+def verification_table(v: Verification | None, name: NodeNamer = node_display_name) -> Table:
     if v is None:
         return NO_TABLE
     broken: list[Pair] = [
@@ -223,8 +223,8 @@ def verification_table(v: Verification | None, name: NodeNamer = short_node) -> 
     )
 
 
-def generator_table(
-    use: GeneratorUse | None, name: NodeNamer = short_node, title: str = "Generator and nodes"
+def resource_usage_table(
+    use: GeneratorUse | None, name: NodeNamer = node_display_name, title: str = "Generator and nodes"
 ) -> Table:
     if use is None:
         return NO_TABLE

@@ -8,7 +8,7 @@ from datetime import datetime
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_remark
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
-from confman_tui.results.formatting import milliseconds, per_cent, rate, seconds, short_node, three_digits
+from confman_tui.results.formatting import milliseconds, node_display_name, per_cent, rate, seconds, three_digits
 from confman_tui.results.model import Change, ScenarioResult
 from confman_tui.results.statistics.first_seconds import first_seconds_differ
 from confman_tui.settings.payload_kinds import KIND_TEXT, PayloadKind
@@ -48,9 +48,9 @@ def nodes_notes(result: ScenarioResult) -> list[str]:
 
 def _read_shares_text(read: Sequence[NodeOutcome]) -> str:
     if len(read) == 1:
-        return short_node(read[0].node)
+        return node_display_name(read[0].node)
     whole = sum(node.reads for node in read)
-    return ", ".join(f"{short_node(node.node)} {per_cent(node.reads, whole)}" for node in read)
+    return ", ".join(f"{node_display_name(node.node)} {per_cent(node.reads, whole)}" for node in read)
 
 
 def rate_note(result: ScenarioResult) -> str:

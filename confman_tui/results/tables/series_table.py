@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from confman_tui.results.formatting import milliseconds, rate, wrapped
+from confman_tui.results.formatting import milliseconds, rate, wrap_for_terminal
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import RunSeries, SeriesKind
 from confman_tui.results.statistics.curve import MIN_KNEE_POINTS, LinearFit
@@ -14,15 +14,15 @@ from confman_tui.results.statistics.repeats import median_of, runs_of, values_of
 from confman_tui.results.statistics.series_shape import knee_of, median_rps, slope_of, usable_points
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table
-from confman_tui.results.tables.rate_table import rates_metric, trials_table
-from confman_tui.results.tables.run_tables import half_width
+from confman_tui.results.tables.rate_table import highest_sustained_rate_summary, trials_table
+from confman_tui.results.tables.run_tables import confidence_margin_text
 from confman_tui.results.tables.sentences import system_caveat_lines
 from confman_tui.results.thresholds.text import threshold_line
 from confman_tui.results.verdict import STOPPED_EARLY
 from confman_tui.settings.values import format_size
 
 _BAR_WIDTH = 14
-_EIGHTHS = " ▏▎▍▌▋▊▉█"
+_PARTIAL_BLOCK_CHARS = " ▏▎▍▌▋▊▉█"
 
 
 def step_value_text(kind: SeriesKind, value: int) -> str:
@@ -42,13 +42,13 @@ def series_metrics(series: RunSeries) -> list[HeadlineMetric]:
     if series.capacity is not None:
         return [HeadlineMetric(HeadlineTopic.CAPACITY, series.capacity.sentence, series.capacity.short_sentence)]
     if series.kind is SeriesKind.RATE:
-        return [rates_metric(series)]
+        return [highest_sustained_rate_summary(series)]
     if series.kind is SeriesKind.ENTRIES:
-        return [metric for name in series.scenarios if (metric := _slope_metric(series, name))]
-    return [_knee_metric(series)]
+        return [metric for name in series.scenarios if (metric := _latency_slope_summary(series, name))]
+    return [_knee_summary(series)]
 
 
-def _knee_metric(series: RunSeries) -> HeadlineMetric:
+def _knee_summary(series: RunSeries) -> HeadlineMetric:
     points, knee = usable_points(series), knee_of(series)
     if len(points) < MIN_KNEE_POINTS:
         whole = f"{len(points) or 'no'} whole step{'s' * (len(points) != 1)}"
@@ -84,7 +84,7 @@ def stopped_early_text(series: RunSeries) -> str:
     return f"stopped early, {'in' if cut else 'after'} step {done} of {len(series.wanted)}"
 
 
-def _slope_metric(series: RunSeries, scenario: str) -> HeadlineMetric | None:
+def _latency_slope_summary(series: RunSeries, scenario: str) -> HeadlineMetric | None:
     slopes = []
     unknown = ""
     for measure in ("p50_us", "p99_us"):
@@ -103,7 +103,7 @@ def slope_text(line: LinearFit) -> str:
     return f"{line.slope:+.3f} ± {line.slope_margin:.3f}{noise}"
 
 
-def noise_lines(series: RunSeries) -> list[str]:
+def insignificant_change_lines(series: RunSeries) -> list[str]:
     """Name consecutive steps whose throughput (in a key-count sweep, median latency) differs only by noise."""
     lines = []
     measure, name = ("p50_us", "p50") if series.kind is SeriesKind.ENTRIES else ("rps", "req/s")
@@ -122,7 +122,7 @@ def noise_lines(series: RunSeries) -> list[str]:
 def text_bar(share: float, width: int = _BAR_WIDTH) -> str:
     eighths = round(max(0.0, min(1.0, share)) * width * 8)
     full, rest = divmod(eighths, 8)
-    return ("█" * full + (_EIGHTHS[rest] if rest else "")).ljust(width)
+    return ("█" * full + (_PARTIAL_BLOCK_CHARS[rest] if rest else "")).ljust(width)
 
 
 def series_table(series: RunSeries, *, verbose: bool = True) -> str:
@@ -134,8 +134,8 @@ def series_table(series: RunSeries, *, verbose: bool = True) -> str:
     results = [result for point in series.points for result in point.results]
     if series.capacity is not None:
         last = (*finding_lines(results), *series.capacity.unmet, *series_metric_texts(series))
-        return "\n".join([*blocks, *map(wrapped, last)])
-    lines = [*series_metric_texts(series), *noise_lines(series), *finding_lines(results)]
+        return "\n".join([*blocks, *map(wrap_for_terminal, last)])
+    lines = [*series_metric_texts(series), *insignificant_change_lines(series), *finding_lines(results)]
     for point in series.points:
         for result in point.results:
             # "stopped early" is shown in the row and below
@@ -147,7 +147,7 @@ def series_table(series: RunSeries, *, verbose: bool = True) -> str:
     lines += system_caveat_lines(results, verbose=verbose)
     if series.stopped_early:
         lines.append(stopped_early_text(series))
-    return "\n".join([*blocks, *(wrapped(line) for line in lines)])
+    return "\n".join([*blocks, *(wrap_for_terminal(line) for line in lines)])
 
 
 def _threshold_lines(series: RunSeries) -> list[str]:
@@ -181,7 +181,7 @@ def steps_table(series: RunSeries, name: str) -> Table:
             (
                 value + mark,
                 rate(median_of(result, "rps")),
-                *([half_width(result, "rps")] if repeated else []),
+                *([confidence_margin_text(result, "rps")] if repeated else []),
                 text_bar(share),
                 *(milliseconds(median_of(result, measure)) for measure in ("p50_us", "p95_us", "p99_us", "max_us")),
                 f"{failures:,}",

@@ -19,7 +19,7 @@ from confman_tui.results.model import ScenarioResult, ThresholdResult, Threshold
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
 from confman_tui.results.thresholds.metrics import (
     ALWAYS_KNOWN_COUNTS,
-    CAUSES,
+    ELECTION_CAUSES,
     Family,
     NamedRequests,
     RequestGroup,
@@ -77,22 +77,22 @@ class _ResultRequests:
         self.ok, self.failed = sum(part[0] for part in parts), sum(part[1] for part in parts)
         self._histograms = tuple(part[2] for part in parts)
         self.seconds = outcome.ended - outcome.started
-        self._greatest = float(outcome.max_us or 0) or math.inf
-        self._known: dict[float, int | None] = {}
+        self._max_latency_us = float(outcome.max_us or 0) or math.inf
+        self._saved_percentiles: dict[float, int | None] = {}
         if self.ok == every_ok:  # there are no others
             self._histograms = (outcome.histogram,)
             names = {50.0: "p50", 90.0: "p90", 95.0: "p95", 99.0: "p99", 99.9: "p999", 99.99: "p9999", 100.0: "max"}
-            self._known = {percent: getattr(outcome, f"{name}_us") for percent, name in names.items()}
+            self._saved_percentiles = {percent: getattr(outcome, f"{name}_us") for percent, name in names.items()}
 
     def mean(self) -> float | None:
         slots = _merged_buckets(self._histograms)
-        return min(sum(map(mul, slots, slots.values())) / sum(slots.values()), self._greatest) if slots else None
+        return min(sum(map(mul, slots, slots.values())) / sum(slots.values()), self._max_latency_us) if slots else None
 
     def percentile(self, percent: float) -> float | None:
-        if (known := self._known.get(percent)) is not None:
+        if (known := self._saved_percentiles.get(percent)) is not None:
             return float(known)
         slots = _merged_buckets(self._histograms)
-        return min(float(nearest_ranks(slots, [percent])[0]), self._greatest) if slots else None
+        return min(float(nearest_ranks(slots, [percent])[0]), self._max_latency_us) if slots else None
 
 
 @lru_cache(maxsize=8)
@@ -102,7 +102,7 @@ def _merged_buckets(histograms: tuple[str, ...]) -> Mapping[int, int]:
     return merged_latencies(decode_buckets(histogram) for histogram in histograms if histogram)
 
 
-def check_final(threshold: Threshold, result: ScenarioResult) -> ThresholdResult:
+def check_against_result(threshold: Threshold, result: ScenarioResult) -> ThresholdResult:
     if threshold.window_s is not None:
         return check_value(threshold, None, "windows are only checked during a run")
     outcome, watch, family = result.outcome, result.watch, threshold.definition.family
@@ -129,7 +129,7 @@ def check_final(threshold: Threshold, result: ScenarioResult) -> ThresholdResult
 
 def _why_unknown(threshold: Threshold, requests: Requests) -> str:
     if threshold.definition.family is Family.ELECTIONS:
-        by_cause = threshold.aggregation in CAUSES
+        by_cause = threshold.aggregation in ELECTION_CAUSES
         return "the causes of its elections were not checked" if by_cause else "no election showed this step"
     what = _REQUEST_NOUNS.get(threshold.definition.selection, f"{threshold.definition.selection} request")
     if threshold.aggregation in ("rate", "rps", "count"):
@@ -192,7 +192,7 @@ def election_value(threshold: Threshold, elections: Sequence[Election]) -> float
     """Return an election metric, not counting pauses of a leader that stayed in office. Return None without data, or if
     the threshold counts a cause and the causes are unknown."""
     known = [one for one in elections if not one.stalled]
-    if threshold.aggregation in CAUSES:
+    if threshold.aggregation in ELECTION_CAUSES:
         counts = cause_counts(known)
         return None if counts is None else float(counts[ElectionCause(threshold.aggregation)])
     if not threshold.definition.field:

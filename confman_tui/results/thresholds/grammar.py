@@ -141,10 +141,10 @@ def parse_saved(expression: str) -> Threshold:
 class _Parser:
     def __init__(self, text: str, workloads: Iterable[str]) -> None:
         self._workloads = tuple(filter(None, (*(preset.name for preset in scenarios.PRESETS), *workloads)))
-        self._original = text
+        self._original_text = text
         self._text = text.lower()
-        self._request = ""
-        self._at = 0
+        self._selected_request_name = ""
+        self._position = 0
 
     def threshold(self) -> Threshold:
         scenario = self._scenario()
@@ -154,35 +154,44 @@ class _Parser:
         amount, unit = self._limit(metric.units[aggregation])
         abort = self._abort()
         return Threshold(
-            metric.name, aggregation, sign, amount, unit, percent, window_s, scenario, abort, self._request
+            metric.name,
+            aggregation,
+            sign,
+            amount,
+            unit,
+            percent,
+            window_s,
+            scenario,
+            abort,
+            self._selected_request_name,
         )
 
     def _error(self, why: str, at: int | None = None) -> ThresholdError:
-        return ThresholdError(self._text, self._at if at is None else at, why)
+        return ThresholdError(self._text, self._position if at is None else at, why)
 
     def _skip_spaces(self) -> None:
-        spaces = _SPACES.match(self._text, self._at)
+        spaces = _SPACES.match(self._text, self._position)
         assert spaces is not None
-        self._at = spaces.end()
+        self._position = spaces.end()
 
     def _take(self, token: str | re.Pattern[str]) -> str:
         """Skip spaces, then consume and return the token; empty if it does not match."""
         self._skip_spaces()
         if isinstance(token, str):
-            found = token if self._text.startswith(token, self._at) else ""
+            found = token if self._text.startswith(token, self._position) else ""
         else:
-            match = token.match(self._text, self._at)
+            match = token.match(self._text, self._position)
             found = match[0] if match is not None else ""
-        self._at += len(found)
+        self._position += len(found)
         return found
 
     def _scenario(self) -> str | None:
         self._skip_spaces()
-        at = self._at
+        at = self._position
         match = _SCENARIO.match(self._text, at)
         if match is None:
             return None
-        self._at = match.end()
+        self._position = match.end()
         name = match[1].strip()
         if name == FOR_ALL:
             return None
@@ -195,15 +204,15 @@ class _Parser:
 
     def _metric_and_aggregation(self) -> tuple[Metric, str, float | None]:
         self._skip_spaces()
-        start = self._at
+        start = self._position
         words: list[tuple[str, int]] = []
         while True:
             self._skip_spaces()
-            at, word = self._at, self._take(_WORD)
+            at, word = self._position, self._take(_WORD)
             if not word:
                 raise self._error("a metric is expected, such as write.p(99)")
             words.append((word, at))
-            if self._text.startswith("{", self._at):
+            if self._text.startswith("{", self._position):
                 self._request_name(".".join(word for word, _ in words))
             if not self._take("."):
                 break
@@ -224,16 +233,16 @@ class _Parser:
         return metric, aggregation, percent
 
     def _request_name(self, metric: str) -> None:
-        written = _NAME.search(self._original)
+        written = _NAME.search(self._original_text)
         if metric not in _METRICS_WITH_NAMES or not self._take(_NAME) or written is None or not written[1].strip():
             raise self._error("a request name is written requests{name:NAME}.p(99) or failures{name:NAME}.rate")
-        self._request = written[1].strip()
+        self._selected_request_name = written[1].strip()
 
     def _percent(self) -> float:
         if not self._take("("):
             raise self._error("a percentile is written p(99)")
         self._skip_spaces()
-        at, number = self._at, self._take(_PERCENT).replace(",", ".")
+        at, number = self._position, self._take(_PERCENT).replace(",", ".")
         too_fine = len(number.partition(".")[2]) > _MAX_PERCENT_DECIMALS
         if not number or too_fine or float(number) > 100:
             raise self._error("a percentile is a number from 0 to 100 with at most 4 decimals, such as p(99.9)", at)
@@ -246,16 +255,16 @@ class _Parser:
 
     def _window(self, metric: Metric) -> int | None:
         self._skip_spaces()
-        at = self._at
+        at = self._position
         if not self._take("["):
             return None
         if not metric.supports_windows:
             with_windows = ", ".join(known.name for known in BY_NAME.values() if known.supports_windows)
             raise self._error(f"{metric.name} has no windows; these have: {with_windows}", at)
-        match = re.compile(r"([0-9]{1,4}) *s *\]").match(self._text, self._at)
+        match = re.compile(r"([0-9]{1,4}) *s *\]").match(self._text, self._position)
         if match is None or not 1 <= int(match[1]) <= MAX_WINDOW_S:
             raise self._error(f"a window is whole seconds from 1 to {MAX_WINDOW_S}, such as [10s]", at)
-        self._at = match.end()
+        self._position = match.end()
         return int(match[1])
 
     def _operator(self) -> str:
@@ -268,23 +277,23 @@ class _Parser:
 
     def _limit(self, measured_in: Unit) -> tuple[Decimal, str]:
         self._skip_spaces()
-        start, number = self._at, self._take(_NUMBER)
+        start, number = self._position, self._take(_NUMBER)
         try:
             amount = numbers.number(number, whole=measured_in is Unit.COUNT)
         except ValueError as error:
             raise self._error(str(error), start) from None
         if amount is None:
             raise self._error("a number is expected, such as 50 or 0.5", start)
-        at, before = self._at, self._text[self._at :]
+        at, before = self._position, self._text[self._position :]
         unit = self._take(_UNIT)
         if unit == "abort" and before[:1] in (" ", "\t"):
-            self._at, unit = at, ""
+            self._position, unit = at, ""
         times = measured_in in (Unit.MICROSECONDS, Unit.SECONDS)
         allowed = tuple(_MICROSECONDS_PER_UNIT) if times else ("%",) if measured_in is Unit.SHARE else ()
         if unit and unit not in allowed:
             of = f"one of {', '.join(allowed)}" if len(allowed) > 1 else allowed[0] if allowed else "none"
             raise self._error(
-                f"{quote_input(unit)} is not a unit of this metric; its unit is {of}", self._at - len(unit)
+                f"{quote_input(unit)} is not a unit of this metric; its unit is {of}", self._position - len(unit)
             )
         if measured_in is Unit.SECONDS and not unit:
             raise self._error(f"a time needs its unit: {', '.join(_MICROSECONDS_PER_UNIT)}", at)
@@ -297,7 +306,7 @@ class _Parser:
     def _abort(self) -> bool:
         abort = bool(self._take("abort"))
         self._skip_spaces()
-        if self._at < len(self._text):
+        if self._position < len(self._text):
             raise self._error("only abort is allowed here")
         return abort
 

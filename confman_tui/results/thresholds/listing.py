@@ -5,11 +5,11 @@ from __future__ import annotations
 from textwrap import wrap
 
 from confman_tui.results.thresholds.grammar import MAX_WINDOW_S, OPERATORS
-from confman_tui.results.thresholds.live import SETTLES_S
+from confman_tui.results.thresholds.live import SETTLING_TIME_S
 from confman_tui.results.thresholds.metrics import METRICS
 
 _WIDTH = 100
-_ABOUT = (
+_INTRO_PARAGRAPHS = (
     "A threshold is a pass/fail criterion for a run; the exit code is 9 if one fails or has no data: [SCENARIO:] "
     "METRIC.AGGREGATION[WINDOW] OPERATOR NUMBER[UNIT] [abort]",
     "Examples: 'write.p(99)<50ms', 'read.rps>1000', 'failures.rate<1%', 'unavailable.max<5s', 'elections.count==0', "
@@ -20,7 +20,7 @@ _ABOUT = (
     f"[10s] checks a sliding window of ten seconds, once per second (1 to {MAX_WINDOW_S}); checking starts with "
     "the first full window, and the threshold fails if any window fails.",
     "abort ends the run, its repeats and its series as soon as it fails; other scenarios continue. Averages, "
-    f"percentiles and rates over the whole run are not checked in its first {SETTLES_S:g} s, and minimum counts only "
+    f"percentiles and rates over the whole run are not checked in its first {SETTLING_TIME_S:g} s, and minimum counts only "
     "at its end.",
     'Without a scenario it applies to every scenario that has the metric. In the settings file: threshold = "…" or '
     'an array, or a table [threshold] with a line for each scenario, or all: write-10u = ["write.p(99)<50ms"]',
@@ -28,7 +28,7 @@ _ABOUT = (
 
 
 def help_text() -> str:
-    lines = [line for paragraph in _ABOUT for line in (*wrap(paragraph, _WIDTH, break_on_hyphens=False), "")]
+    lines = [line for paragraph in _INTRO_PARAGRAPHS for line in (*wrap(paragraph, _WIDTH, break_on_hyphens=False), "")]
     name_width = max(len(metric.name) for metric in METRICS)
     lines.append(f"{'metric':<{name_width}}  meaning; aggregations ([N s]: windows allowed)")
     for metric in METRICS:

@@ -8,15 +8,20 @@ from dataclasses import dataclass, field, replace
 from confman_tui.cluster.elections import Election, WriteWindow
 from confman_tui.load.run_model import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
-from confman_tui.results.thresholds.evaluation import check_final, check_value, threshold_result, threshold_value
+from confman_tui.results.thresholds.evaluation import (
+    check_against_result,
+    check_value,
+    threshold_result,
+    threshold_value,
+)
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.thresholds.metrics import CAUSES, Family, NamedRequests, Selection
+from confman_tui.results.thresholds.metrics import ELECTION_CAUSES, Family, NamedRequests, Selection
 from confman_tui.results.thresholds.request_window import RequestWindow
 from confman_tui.results.thresholds.text import format_threshold_value
 
-SETTLES_S = 2.0
+SETTLING_TIME_S = 2.0
 """Whole-run averages, percentiles and rates are only checked after this time, once all users have connected."""
-_GROWING = frozenset({"count", "total", "max", *CAUSES})
+_MONOTONIC_AGGREGATIONS = frozenset({"count", "total", "max", *ELECTION_CAUSES})
 """Aggregations that only grow during a run, so a required minimum may still be reached later."""
 
 
@@ -75,7 +80,7 @@ class LiveThresholds:
     def __init__(self, thresholds: Sequence[Threshold]) -> None:
         self._seconds = 0.0
         """Seconds of the run so far, without the warm-up."""
-        self._late_s = self._stall_s = 0.0
+        self._max_send_delay_s = self._longest_client_stall_s = 0.0
         wanted: dict[tuple[Selection, int | None], list[Threshold]] = {}
         for one in thresholds:
             if one.definition.supports_windows:
@@ -98,8 +103,8 @@ class LiveThresholds:
         if sample.warmup:
             return ()
         self._seconds += sample.end - sample.start
-        self._late_s = max(self._late_s, sample.schedule_lag_s)
-        self._stall_s = max(self._stall_s, sample.client_stall_s or 0.0)
+        self._max_send_delay_s = max(self._max_send_delay_s, sample.schedule_lag_s)
+        self._longest_client_stall_s = max(self._longest_client_stall_s, sample.client_stall_s or 0.0)
         whole = {key: stretch.add(sample) for key, stretch in self._request_windows.items()}
         news = []
         for one in self._trackers:
@@ -128,7 +133,11 @@ class LiveThresholds:
         """Return each threshold's result for the finished run."""
         ended = []
         for one in self._trackers:
-            last = check_final(one.threshold, result) if one.threshold.window_s is None else self._final_windows(one)
+            last = (
+                check_against_result(one.threshold, result)
+                if one.threshold.window_s is None
+                else self._final_windows(one)
+            )
             named = one.threshold.definition.selection
             if isinstance(named, NamedRequests) and not named.matching_rows(result.outcome.named):
                 last = check_value(one.threshold, None, f"there was no request named {named}")
@@ -175,15 +184,15 @@ class LiveThresholds:
         self, one: _ThresholdTracker, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
     ) -> ThresholdResult:
         threshold = one.threshold
-        value = threshold_value(threshold, one.requests, outages, elections, sample.not_started, self._late_s)
+        value = threshold_value(threshold, one.requests, outages, elections, sample.not_started, self._max_send_delay_s)
         if threshold.definition.family is Family.STALL:
-            value = self._stall_s
+            value = self._longest_client_stall_s
         if value is None or not self._can_check_yet(threshold, value):
             return threshold_result(threshold, ThresholdState.OPEN, value)
         return check_value(threshold, value)
 
     def _can_check_yet(self, threshold: Threshold, value: float) -> bool:
-        if threshold.aggregation in _GROWING:
+        if threshold.aggregation in _MONOTONIC_AGGREGATIONS:
             may_come = threshold.operator in (">", ">=", "!=")
             may_come = may_come or (threshold.operator == "==" and value < threshold.limit)
             return threshold.passes(value) or not may_come
@@ -192,7 +201,7 @@ class LiveThresholds:
         if threshold.aggregation == "min":
             # it can only decrease
             return threshold.passes(value) or threshold.operator in (">", ">=")
-        return self._seconds >= SETTLES_S - 0.05
+        return self._seconds >= SETTLING_TIME_S - 0.05
 
 
 def downtime_durations(

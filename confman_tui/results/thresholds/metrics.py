@@ -13,10 +13,10 @@ from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 PERCENTILE = "p"
 """The aggregation that has an argument: ``p(99)``."""
-CAUSES = tuple(cause.value for cause in ElectionCause)
+ELECTION_CAUSES = tuple(cause.value for cause in ElectionCause)
 """The aggregations that count the elections of one cause."""
 _Row = TypeVar("_Row")
-_TREND_AGGREGATIONS = ("avg", "min", "med", "max", PERCENTILE)
+_DISTRIBUTION_AGGREGATIONS = ("avg", "min", "med", "max", PERCENTILE)
 
 
 class RequestGroup(StrEnum):
@@ -44,7 +44,7 @@ class NamedRequests:
 Selection = RequestGroup | OperationKind | NamedRequests
 
 
-def kinds_of(of: Selection) -> frozenset[OperationKind]:
+def operation_kinds_of(of: Selection) -> frozenset[OperationKind]:
     if isinstance(of, OperationKind):
         return frozenset((of,))
     if isinstance(of, NamedRequests):
@@ -96,40 +96,42 @@ class Metric:
         return tuple("p(N)" if word == PERCENTILE else word for word in self.units)
 
 
-def _trend_units(unit: Unit, **more: Unit) -> dict[str, Unit]:
-    return {**dict.fromkeys(_TREND_AGGREGATIONS, unit), **more}
+def _distribution_units(unit: Unit, **more: Unit) -> dict[str, Unit]:
+    return {**dict.fromkeys(_DISTRIBUTION_AGGREGATIONS, unit), **more}
 
 
-def _latency(name: str, of: RequestGroup | OperationKind, about: str) -> Metric:
-    units = _trend_units(Unit.MICROSECONDS, rps=Unit.PER_SECOND, count=Unit.COUNT)
+def _latency_metric(name: str, of: RequestGroup | OperationKind, about: str) -> Metric:
+    units = _distribution_units(Unit.MICROSECONDS, rps=Unit.PER_SECOND, count=Unit.COUNT)
     return Metric(name, f"{about}: latency, rate (rps) and count", Family.LATENCY, of, units)
 
 
-def _failures(name: str, of: RequestGroup | OperationKind, about: str) -> Metric:
+def _failure_metric(name: str, of: RequestGroup | OperationKind, about: str) -> Metric:
     return Metric(name, about, Family.FAILURES, of, {"rate": Unit.SHARE, "count": Unit.COUNT})
 
 
-def _step(name: str, field: str, about: str) -> Metric:
-    return Metric(f"elections.{name}", about, Family.ELECTIONS, RequestGroup.ALL, _trend_units(Unit.SECONDS), field)
+def _election_phase_metric(name: str, field: str, about: str) -> Metric:
+    return Metric(
+        f"elections.{name}", about, Family.ELECTIONS, RequestGroup.ALL, _distribution_units(Unit.SECONDS), field
+    )
 
 
-def _verdict(name: str, field: str, about: str) -> Metric:
+def _write_verification_metric(name: str, field: str, about: str) -> Metric:
     return Metric(name, about, Family.VERDICT, RequestGroup.WRITES, {"count": Unit.COUNT}, field)
 
 
 METRICS: tuple[Metric, ...] = (
-    _latency("read", RequestGroup.READS, "successful reads"),
-    _latency("write", RequestGroup.WRITES, "successful writes"),
-    _latency("requests", RequestGroup.ALL, "successful reads and writes"),
-    _failures("failures", RequestGroup.ALL, "failed requests: share of all requests (rate) and count"),
-    _failures("read.failures", RequestGroup.READS, "failed reads"),
-    _failures("write.failures", RequestGroup.WRITES, "failed writes"),
+    _latency_metric("read", RequestGroup.READS, "successful reads"),
+    _latency_metric("write", RequestGroup.WRITES, "successful writes"),
+    _latency_metric("requests", RequestGroup.ALL, "successful reads and writes"),
+    _failure_metric("failures", RequestGroup.ALL, "failed requests: share of all requests (rate) and count"),
+    _failure_metric("read.failures", RequestGroup.READS, "failed reads"),
+    _failure_metric("write.failures", RequestGroup.WRITES, "failed writes"),
     Metric(
         "unavailable",
         "write downtime: periods with no acknowledged write (0 s if none)",
         Family.OUTAGES,
         RequestGroup.ALL,
-        _trend_units(Unit.SECONDS, total=Unit.SECONDS, count=Unit.COUNT),
+        _distribution_units(Unit.SECONDS, total=Unit.SECONDS, count=Unit.COUNT),
     ),
     Metric(
         "stall",
@@ -143,19 +145,19 @@ METRICS: tuple[Metric, ...] = (
         "number of elections, in total and by cause",
         Family.ELECTIONS,
         RequestGroup.ALL,
-        dict.fromkeys(("count", *CAUSES), Unit.COUNT),
+        dict.fromkeys(("count", *ELECTION_CAUSES), Unit.COUNT),
     ),
-    _step("detect", "detected_s", "time until the loss of the leader was detected"),
-    _step("serving", "serving_s", "time until a new leader was serving"),
-    _step("agree", "agree_s", "time until all live nodes named the new leader"),
-    _step("first_write", "first_write_s", "time until a write was acknowledged again"),
-    _step("recovery", "recover90_s", "time until throughput was back at 90 %"),
-    _verdict("lost", "lost", "acknowledged writes that are missing or differ on a majority"),
-    _verdict("diverged", "diverged", "acknowledged writes that permanently differ on a node"),
-    _verdict("phantom", "phantom", "rejected writes that were applied"),
-    _verdict("writes.stale", "stale", "acknowledged writes that a node showed late, within 5 s"),
-    _verdict("writes.unknown", "unknown", "indeterminate writes"),
-    _verdict("writes.acknowledged", "acknowledged", "acknowledged writes, including the probe's"),
+    _election_phase_metric("detect", "detected_s", "time until the loss of the leader was detected"),
+    _election_phase_metric("serving", "serving_s", "time until a new leader was serving"),
+    _election_phase_metric("agree", "agree_s", "time until all live nodes named the new leader"),
+    _election_phase_metric("first_write", "first_write_s", "time until a write was acknowledged again"),
+    _election_phase_metric("recovery", "recover90_s", "time until throughput was back at 90 %"),
+    _write_verification_metric("lost", "lost", "acknowledged writes that are missing or differ on a majority"),
+    _write_verification_metric("diverged", "diverged", "acknowledged writes that permanently differ on a node"),
+    _write_verification_metric("phantom", "phantom", "rejected writes that were applied"),
+    _write_verification_metric("writes.stale", "stale", "acknowledged writes that a node showed late, within 5 s"),
+    _write_verification_metric("writes.unknown", "unknown", "indeterminate writes"),
+    _write_verification_metric("writes.acknowledged", "acknowledged", "acknowledged writes, including the probe's"),
     Metric(
         "reads.stale",
         "stale reads found by --check-reads: age of the oldest (max; 0 s if none) and count",
@@ -177,8 +179,8 @@ METRICS: tuple[Metric, ...] = (
         RequestGroup.ALL,
         {"max": Unit.SECONDS},
     ),
-    *(_latency(kind.value, kind, f"successful {kind} requests") for kind in OperationKind),
-    *(_failures(f"{kind}.failures", kind, f"failed {kind} requests") for kind in OperationKind),
+    *(_latency_metric(kind.value, kind, f"successful {kind} requests") for kind in OperationKind),
+    *(_failure_metric(f"{kind}.failures", kind, f"failed {kind} requests") for kind in OperationKind),
 )
 BY_NAME: dict[str, Metric] = {metric.name: metric for metric in METRICS}
 ALWAYS_KNOWN_COUNTS = frozenset({"unknown", "acknowledged"})

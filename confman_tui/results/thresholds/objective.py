@@ -9,15 +9,15 @@ from confman_tui.core.errors import UsageError
 from confman_tui.load.metrics.saturation import CPU_LIMIT, HIGH_CPU_WAIT
 from confman_tui.results.capacity import Trial, TrialOutcome
 from confman_tui.results.model import ScenarioResult, Unit
-from confman_tui.results.thresholds.evaluation import check_final
+from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import Threshold, parse
-from confman_tui.results.thresholds.metrics import Family, kinds_of
+from confman_tui.results.thresholds.metrics import Family, operation_kinds_of
 from confman_tui.results.thresholds.text import current_value_text, format_threshold_value, threshold_failure_text
 from confman_tui.settings.scenarios import Scenario
 
 DEFAULT_LATENCY = "requests.p(99)<50ms"
 DEFAULT_FAILURES = "failures.rate<0.1%"
-_NO_ELECTION = "elections.count==0 abort"
+_NO_ELECTION_THRESHOLD = "elections.count==0 abort"
 MAX_BACKLOG_SHARE = 0.03
 """A trial that ends with more than this share of its requests still queued did not keep up."""
 _MAX_BUSY_CONNECTIONS_SHARE = 0.8
@@ -47,9 +47,9 @@ class Objective:
         if not any(map(_is_latency, each)):
             each.insert(0, parse(DEFAULT_LATENCY))
         text = " and ".join(_requirement_text(one, scenario) for one in each)
-        if not any(one.definition.family is Family.FAILURES and _covers_all(one, scenario) for one in each):
+        if not any(one.definition.family is Family.FAILURES and _covers_all_operations(one, scenario) for one in each):
             each.append(parse(DEFAULT_FAILURES))
-        return cls((*each, parse(_NO_ELECTION)), tuple(filter(_is_throughput, given)), text)
+        return cls((*each, parse(_NO_ELECTION_THRESHOLD)), tuple(filter(_is_throughput, given)), text)
 
     @property
     def latency_s(self) -> float:
@@ -59,7 +59,9 @@ class Objective:
     def unmet(self, best: ScenarioResult) -> tuple[str, ...]:
         """Describe the throughput thresholds that the best trial fails."""
         return tuple(
-            threshold_failure_text(result) for one in self.required if (result := check_final(one, best)).failed
+            threshold_failure_text(result)
+            for one in self.required
+            if (result := check_against_result(one, best)).failed
         )
 
     def classify_trial(self, result: ScenarioResult, step_s: float, idle_s: float, *, new_term: bool = False) -> Trial:
@@ -100,7 +102,7 @@ class Objective:
 def applies(threshold: Threshold, scenario: Scenario) -> bool:
     """Return whether a threshold can be checked in the scenario's trials. Election timings can't: trials have none."""
     metric = threshold.definition
-    has_requests = not kinds_of(metric.selection).isdisjoint(scenario.workload.mix)
+    has_requests = not operation_kinds_of(metric.selection).isdisjoint(scenario.workload.mix)
     of_election = metric.family is Family.ELECTIONS and bool(metric.field)
     return threshold.scenario in (None, scenario.name) and has_requests and not of_election
 
@@ -138,14 +140,14 @@ def _is_throughput(threshold: Threshold) -> bool:
     return threshold.definition.family is Family.LATENCY and not _is_latency(threshold)
 
 
-def _covers_all(threshold: Threshold, scenario: Scenario) -> bool:
-    return kinds_of(threshold.definition.selection).issuperset(scenario.workload.mix)
+def _covers_all_operations(threshold: Threshold, scenario: Scenario) -> bool:
+    return operation_kinds_of(threshold.definition.selection).issuperset(scenario.workload.mix)
 
 
 def _requirement_text(threshold: Threshold, scenario: Scenario) -> str:
     name = threshold.aggregate_name
     if _is_latency(threshold):
         name = threshold.aggregation if threshold.percent is None else f"p{threshold.percent:g}"
-        name = name if _covers_all(threshold, scenario) else f"{threshold.metric} {name}"
+        name = name if _covers_all_operations(threshold, scenario) else f"{threshold.metric} {name}"
     window = f" in every {threshold.window_s} s" if threshold.window_s else ""
     return f"{name} {threshold.operator} {format_threshold_value(threshold.limit, threshold.measured_in)}{window}"

@@ -12,9 +12,9 @@ from confman_tui.core.percentiles import nearest_rank
 from confman_tui.load.metrics.histogram import LatencyCounts
 from confman_tui.load.run_model import OperationSample, SecondSample
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.thresholds.metrics import NamedRequests, Selection, kinds_of
+from confman_tui.results.thresholds.metrics import NamedRequests, Selection, operation_kinds_of
 
-SLACK_S = 0.5
+WINDOW_TOLERANCE_S = 0.5
 """How far a window's length may be off, since samples can end late. Shorter samples are left out of windows."""
 _BUCKET_BITS = 9
 """Latencies in µs are shifted right by this many bits to get their bucket, so a bucket is 512 µs wide."""
@@ -31,11 +31,11 @@ class RequestWindow:
         """Whether the samples span the whole window."""
         self._selection = of
         self._window_s = window_s
-        self._percents = sorted({one.rank for one in thresholds if one.rank is not None})
+        self._wanted_percentiles = sorted({one.rank for one in thresholds if one.rank is not None})
         self._needs_mean = any(one.aggregation == "avg" for one in thresholds)
-        self._whole, self._window = LatencyCounts(), _WindowCounts()
+        self._whole_run_latencies, self._window_latencies = LatencyCounts(), _WindowCounts()
         self._samples: deque[SecondSample] = deque()
-        self._sum = 0
+        self._latency_sum_us = 0
         self._percentiles: dict[float, int] = {}
 
     def add(self, sample: SecondSample) -> bool:
@@ -43,19 +43,19 @@ class RequestWindow:
         if self._window_s is None:
             self._accumulate(sample, 1)
             self.seconds += sample.end - sample.start
-        elif sample.end - sample.start < SLACK_S:
+        elif sample.end - sample.start < WINDOW_TOLERANCE_S:
             return False
         else:
             self._accumulate(sample, 1)
             self._samples.append(sample)
             begins = sample.end - self._window_s
-            while self._samples[0].start < begins - SLACK_S and len(self._samples) > 1:
+            while self._samples[0].start < begins - WINDOW_TOLERANCE_S and len(self._samples) > 1:
                 self._accumulate(self._samples.popleft(), -1)
             self.seconds = sample.end - self._samples[0].start
-            self.filled = self._samples[0].start <= begins + SLACK_S
-        counts = self._whole if self._window_s is None else self._window
-        found = counts.nearest_ranks(self._percents) if self.ok and self._percents else []
-        self._percentiles = dict(zip(self._percents, found, strict=False))
+            self.filled = self._samples[0].start <= begins + WINDOW_TOLERANCE_S
+        counts = self._whole_run_latencies if self._window_s is None else self._window_latencies
+        found = counts.nearest_ranks(self._wanted_percentiles) if self.ok and self._wanted_percentiles else []
+        self._percentiles = dict(zip(self._wanted_percentiles, found, strict=False))
         return True
 
     def _accumulate(self, second: SecondSample, times: int) -> None:
@@ -64,22 +64,22 @@ class RequestWindow:
         part = (
             OperationSample.merged(of.matching_rows(second.named))
             if isinstance(of, NamedRequests)
-            else second.combined(kinds_of(of))
+            else second.combined(operation_kinds_of(of))
         )
         latencies = part.latencies
         self.ok += times * part.ok
         self.failed += times * part.failed
         if self._needs_mean:
-            self._sum += times * sum(map(mul, latencies.keys(), latencies.values()))
-        if self._percents:
+            self._latency_sum_us += times * sum(map(mul, latencies.keys(), latencies.values()))
+        if self._wanted_percentiles:
             if self._window_s is None:
-                self._whole.add(latencies)
+                self._whole_run_latencies.add(latencies)
             else:
-                self._window.add(latencies, times)
+                self._window_latencies.add(latencies, times)
 
     def mean(self) -> float:
         """Return the mean latency in µs."""
-        return self._sum / self.ok
+        return self._latency_sum_us / self.ok
 
     def percentile(self, percent: float) -> float | None:
         """Return one of the thresholds' percentiles, in µs."""

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse
-from confman_tui.results.thresholds.metrics import Family, RequestGroup, kinds_of
+from confman_tui.results.thresholds.metrics import Family, RequestGroup, operation_kinds_of
 from confman_tui.results.thresholds.objective import applies
 from confman_tui.settings import Rank, ResolvedSettings, Settings
 from confman_tui.settings.scenarios import DRILL_NAME, PRESETS, SWEEP_SCENARIOS, name_with_users, names
@@ -58,7 +58,7 @@ def check(resolved: ResolvedSettings) -> None:
             )
 
 
-def for_watch(settings: Settings) -> tuple[Threshold, ...]:
+def thresholds_for_watch(settings: Settings) -> tuple[Threshold, ...]:
     """Return the thresholds that ``confman-tui watch`` checks; other configured ones are meant for runs."""
     return tuple(filter(_needs_no_load, configured_thresholds(settings)))
 
@@ -80,7 +80,7 @@ def planned_scenarios(settings: Settings) -> tuple[str, ...]:
     return settings.scenario_names if settings.command == BENCH and settings.headless else runnable_names(settings)
 
 
-def for_run(
+def thresholds_for_run(
     configured: Iterable[Threshold], scenario: str, users: int, workload: Workload, chosen: Sequence[Workload]
 ) -> tuple[Threshold, ...]:
     """Return the thresholds that apply to one run; ``chosen`` are the workloads of all planned scenarios.
@@ -119,4 +119,4 @@ def workload_of(settings: Settings, name: str) -> Workload:
 def _has_metric(threshold: Threshold, workload: Workload) -> bool:
     if threshold.request:
         return bool(workload.locustfile)
-    return not kinds_of(threshold.definition.selection).isdisjoint(workload.mix)
+    return not operation_kinds_of(threshold.definition.selection).isdisjoint(workload.mix)

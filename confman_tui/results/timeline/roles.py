@@ -38,7 +38,7 @@ class Roles:
         """By term, the last node that was seen to lead it."""
         self._changes: deque[LeadershipStart] = deque(maxlen=MAX_RECORDS)
         self._last_leader_and_term: tuple[str, int | None] | None = None
-        self._term_lags = False
+        self._leader_reported_with_old_term = False
 
     def copy(self) -> Roles:
         clone = copy(self)
@@ -65,11 +65,13 @@ class Roles:
         if before == now:
             return
         if before is not None:
-            if self._term_lags and before[0] == change.node:
+            if self._leader_reported_with_old_term and before[0] == change.node:
                 change = replace(change, at=self._changes.pop().at)
             self._changes.append(change)
-        self._term_lags = before is not None and change.term is not None and before[1] == change.term
-        if self._term_lags:
+        self._leader_reported_with_old_term = (
+            before is not None and change.term is not None and before[1] == change.term
+        )
+        if self._leader_reported_with_old_term:
             self._last_leader_and_term = now
         else:
             self._set_leader(*now)

@@ -15,7 +15,7 @@ from confman_tui.cluster.states import Fact
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
-from confman_tui.results.formatting import one_line, short_node
+from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.model import Outage, ScenarioResult
 from confman_tui.results.timeline.cluster_events import (
     ClusterChanged,
@@ -33,7 +33,7 @@ from confman_tui.settings.fault_kinds import ALL_FAULTS, format_fault
 
 NodeNamer = Callable[[str | None], str]
 """Maps a node's base URL (None for an unknown node) to its display name."""
-_CONFIRM_END_WITHIN_S = 1.0
+_DOWNTIME_END_CONFIRMATION_TIMEOUT_S = 1.0
 """An outage whose end is not confirmed within this time is dropped."""
 _FAULT_TOLERANCE_S = 1.0
 """A fault explains an outage that began within this time of it, since requests may be in flight or late."""
@@ -54,8 +54,8 @@ class RunTimeline:
         self.watched = WatchSummary()
         """Totals from monitoring: elections, leaderless time and health problems."""
         self.roles = Roles()
-        self._open: WriteWindow | None = None
-        self._ending: WriteWindow | None = None
+        self._ongoing_downtime: WriteWindow | None = None
+        self._downtime_awaiting_close: WriteWindow | None = None
         """Downtime that an acknowledgement has ended, until `WindowClosed` gives its exact length."""
         self._abandoned: deque[WriteWindow] = deque(maxlen=MAX_RECORDS)
         """Downtime that was still open when write attempts ceased, cut off at that moment."""
@@ -79,10 +79,10 @@ class RunTimeline:
                 self.returns = sorted([*others, back], key=lambda one: one.at)[-MAX_RECORDS:]
             case WindowClosed(window):
                 self.windows.append(window)
-                self._ending = None
-                if self._open is not None and self._open.start <= window.start:
-                    self._abandoned.append(replace(self._open, end=window.start))
-                    self._open = None
+                self._downtime_awaiting_close = None
+                if self._ongoing_downtime is not None and self._ongoing_downtime.start <= window.start:
+                    self._abandoned.append(replace(self._ongoing_downtime, end=window.start))
+                    self._ongoing_downtime = None
                 self._drop_abandoned_within(window)
             case WritesAcknowledged():
                 self._add_acknowledgements(event)
@@ -109,16 +109,19 @@ class RunTimeline:
         members = health.members if (health := self.watched.health.latest) is not None else ()
         name = next((member.name for member in members if node and member.endpoint == node), "")
         is_its_own = name and ":" not in name and sum(member.name == name for member in members) == 1
-        return one_line(name, 60) if is_its_own else short_node(node)
+        return one_line(name, 60) if is_its_own else node_display_name(node)
 
     def _add_acknowledgements(self, event: WritesAcknowledged) -> None:
-        before, self._open = self._open, event.open_window
-        if self._ending is not None and event.at - (self._ending.end or event.at) > _CONFIRM_END_WITHIN_S:
-            self._ending = None
-        if self._open is not None:
-            self._drop_abandoned_within(self._open)
+        before, self._ongoing_downtime = self._ongoing_downtime, event.open_window
+        if (
+            self._downtime_awaiting_close is not None
+            and event.at - (self._downtime_awaiting_close.end or event.at) > _DOWNTIME_END_CONFIRMATION_TIMEOUT_S
+        ):
+            self._downtime_awaiting_close = None
+        if self._ongoing_downtime is not None:
+            self._drop_abandoned_within(self._ongoing_downtime)
         elif before is not None and event.counts:
-            self._ending = replace(before, end=event.counts[0][0])
+            self._downtime_awaiting_close = replace(before, end=event.counts[0][0])
         elif before is not None:
             self._abandoned.append(replace(before, end=event.at))
 
@@ -134,7 +137,7 @@ class RunTimeline:
     def outages(self, began: float, ended: float, now: float | None = None) -> tuple[Outage, ...]:
         """Return the write downtimes that overlap the interval, unclipped; ongoing ones end at ``now`` or ``ended``."""
         now = ended if now is None else now
-        unsettled = filter(None, (*self._abandoned, self._ending, self._open))
+        unsettled = filter(None, (*self._abandoned, self._downtime_awaiting_close, self._ongoing_downtime))
         windows = (*self.windows, *(replace(one, end=None) if (one.end or now) > now else one for one in unsettled))
         found = (self._outage(one, now) for one in windows if (one.end or now) > began and one.start < ended)
         return tuple(sorted(found, key=lambda one: one.start))
@@ -222,7 +225,7 @@ class Incident:
     text: str
 
 
-def incidents_of(result: ScenarioResult, name: NodeNamer = short_node) -> tuple[Incident, ...]:
+def incidents_of(result: ScenarioResult, name: NodeNamer = node_display_name) -> tuple[Incident, ...]:
     return tuple(sorted(_unsorted_incidents(result, name), key=lambda one: one.at))
 
 
@@ -257,7 +260,7 @@ def cluster_incidents(
     elections: Sequence[Election],
     outages: Sequence[Outage],
     returns: Sequence[NodeRecovery],
-    name: NodeNamer = short_node,
+    name: NodeNamer = node_display_name,
 ) -> Iterator[Incident]:
     for election in elections:
         if election.lost_s is not None:
@@ -277,12 +280,12 @@ def cluster_incidents(
         yield Incident(back.at + (back.total_s or 0.0), IncidentKind.RETURN, recovery_text(back, name))
 
 
-def fault_text(fault: Fault, name: NodeNamer = short_node) -> str:
+def fault_text(fault: Fault, name: NodeNamer = node_display_name) -> str:
     node, peer = name(fault.node) if fault.node else "a node", fault.peer and name(fault.peer)
     return f"{format_fault(fault.kind, node, fault.amount, peer)} ({fault.by})"
 
 
-def election_cause_text(election: Election, name: NodeNamer = short_node) -> str:
+def election_cause_text(election: Election, name: NodeNamer = node_display_name) -> str:
     """Return why the leader was lost, such as ``kill 127.0.0.1:6100 (you)``; empty if not determined."""
     if election.fault is not None:
         return fault_text(election.fault, name)
@@ -292,7 +295,7 @@ def election_cause_text(election: Election, name: NodeNamer = short_node) -> str
     return f"{word}: {election.evidence}" if election.evidence else word
 
 
-def election_text(election: Election, name: NodeNamer = short_node) -> str:
+def election_text(election: Election, name: NodeNamer = node_display_name) -> str:
     how = "leads again, still" if election.stalled else "took over" if election.transfer else "elected"
     text = f"{name(election.new_leader)} {how} in term {election.term_after}"
     if election.term_after is None:
@@ -303,25 +306,25 @@ def election_text(election: Election, name: NodeNamer = short_node) -> str:
     return "; ".join(filter(None, (text, election_cause_text(election, name))))
 
 
-def stalled_writes_text(election: Election, name: NodeNamer = short_node) -> str:
+def stalled_writes_text(election: Election, name: NodeNamer = node_display_name) -> str:
     some = "1 write was" if election.stuck_writes == 1 else f"{election.stuck_writes:,} writes were"
     return (
         f"{some} stalled for {election.stuck_s:.1f} s on {' and '.join(map(name, (election.stuck_on or '').split()))}"
     )
 
 
-def outage_text(outage: Outage, name: NodeNamer = short_node) -> str:
+def outage_text(outage: Outage, name: NodeNamer = node_display_name) -> str:
     text = f"write downtime {outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
     text += ", until the end of the run" if outage.lasting else ""
     return "; ".join(filter(None, (text, outage_cause(outage, name))))
 
 
-def outage_cause(outage: Outage, name: NodeNamer = short_node) -> str:
+def outage_cause(outage: Outage, name: NodeNamer = node_display_name) -> str:
     return fault_text(outage.fault, name) if outage.fault is not None else outage.cause
 
 
-def recovery_text(back: NodeRecovery, name: NodeNamer = short_node) -> str:
-    cost = recovery_cost_text(back) if back.over else "the run ended before the recovery was measured in full"
+def recovery_text(back: NodeRecovery, name: NodeNamer = node_display_name) -> str:
+    cost = recovery_impact_text(back) if back.over else "the run ended before the recovery was measured in full"
     return f"{name(back.node)} back: {'; '.join(filter(None, (recovery_steps_text(back), cost)))}"
 
 
@@ -339,7 +342,7 @@ def recovery_steps_text(returned: NodeRecovery) -> str:
     return ", ".join(parts)
 
 
-def recovery_cost_text(returned: NodeRecovery) -> str:
+def recovery_impact_text(returned: NodeRecovery) -> str:
     parts = []
     if returned.dip_s:
         parts.append(f"writes at {100 * (returned.dip_share or 0.0):.0f} % for {returned.dip_s:.1f} s")

@@ -31,9 +31,9 @@ class Track(Generic[V]):
         self._starts.append(at)
         self._values.append(value)
         if len(self._starts) > self.MAX_CHANGES:
-            self._thin()
+            self._drop_old_changes()
 
-    def _thin(self) -> None:
+    def _drop_old_changes(self) -> None:
         """Free memory: drop old values that lasted less than half a second and then, if needed, the oldest ones."""
         half = self.MAX_CHANGES // 2
         starts, values = self._starts, self._values

@@ -18,11 +18,11 @@ from confman_tui.settings.sources.client_variables import variables_set
 from confman_tui.systems import ETCD, SYSTEMS
 from confman_tui.systems.interface import UNKNOWN_CLIENT, StatusError, System
 
-LOGIN_WITHIN_S = 2.0
+LOGIN_TIMEOUT_S = 2.0
 """Time limit of the credentials check, because a login hangs while there is no leader."""
 
 
-def ignored_variables(settings: Settings) -> str:
+def ignored_variables_hint(settings: Settings) -> str:
     """Return a hint at ``--from-env`` if environment variables of etcdctl or consul were ignored, else ""."""
     names = () if settings.from_env or settings.demo else variables_set(os.environ)
     return f"; --from-env would use {', '.join(names)}" if names else ""
@@ -34,19 +34,19 @@ def environment_hint(settings: Settings) -> Iterator[None]:
     try:
         yield
     except ClusterError as error:
-        if (hint := ignored_variables(settings)) and "--from-env" not in str(error):
+        if (hint := ignored_variables_hint(settings)) and "--from-env" not in str(error):
             error.args = (f"{error}{hint}",)
         raise
 
 
-async def _diagnoses(settings: Settings, nodes: Sequence[str], expected: System | None) -> list[Diagnosis]:
+async def _diagnose_nodes(settings: Settings, nodes: Sequence[str], expected: System | None) -> list[Diagnosis]:
     tls = context_for(nodes, TlsOptions.of(settings))
     return list(filter(None, await asyncio.gather(*(diagnose(node, tls, expected) for node in nodes))))
 
 
 async def refuse_unusable(settings: Settings, failing: Sequence[str], expected: System | None) -> None:
     """Raise ClusterError if one of these endpoints can never work as it was given."""
-    for diagnosis in await _diagnoses(settings, failing, expected):
+    for diagnosis in await _diagnose_nodes(settings, failing, expected):
         if diagnosis.permanent:
             raise ClusterError(diagnosis.text)
 
@@ -57,7 +57,7 @@ async def check_access(settings: Settings, client: ClusterClient, view: ClusterV
     if node is None or _any_node_reports_status(view):
         return
     try:
-        async with asyncio.timeout(LOGIN_WITHIN_S):
+        async with asyncio.timeout(LOGIN_TIMEOUT_S):
             response = await client.invoke(node, client.system.status_request)
     except (ClusterError, TimeoutError):
         return
@@ -77,7 +77,9 @@ async def why_no_leader(settings: Settings, system: System, view: ClusterView) -
     for node in view.nodes:
         if node.state is NodeState.WRONG and (text := await _leadership_hint(settings, system, node.node)):
             return text
-    found = await _diagnoses(settings, [node.node for node in view.nodes if node.state is not NodeState.SILENT], None)
+    found = await _diagnose_nodes(
+        settings, [node.node for node in view.nodes if node.state is not NodeState.SILENT], None
+    )
     return f"; {found[0].text}" if found else ""
 
 

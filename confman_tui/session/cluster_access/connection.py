@@ -116,9 +116,9 @@ class ClusterConnection:
         self._emit = emit
         self._stop = stop
         self._clock = clock
-        self._external: ExternalNodes | None = None
-        self._certificates: asyncio.TimerHandle | asyncio.Task[None] | None = None
-        self._probe_paused: asyncio.Task[None] | None = None
+        self._external_nodes: ExternalNodes | None = None
+        self._certificate_refresh: asyncio.TimerHandle | asyncio.Task[None] | None = None
+        self._pause_probe_task: asyncio.Task[None] | None = None
         self.connection_limit: ConnectionLimit | None = None
         host = parse_node(settings.host)
         self.entry = host if host in nodes else nodes[0]
@@ -203,14 +203,16 @@ class ClusterConnection:
 
     def _fault_injector(self) -> FaultInjector:
         monitor, clock, demo = self.monitor, self._clock, self.demo
-        means = self._means = FaultMeans.of(vars(self._settings), demo=demo is not None)
+        means = self._fault_means = FaultMeans.of(vars(self._settings), demo=demo is not None)
         limits = FaultTimeLimits(self._settings.wait_s, monitor.facts.longest_election_timeout_s)
         log = FaultLog(monitor.view, limits, links_in_process=means.demo, health=monitor.health.tracker)
         if demo is not None:
             return FaultInjector(log, demo, means, ended=lambda: demo.ended, clock=clock)
         logs = paths.writable_folder_or_fallback(paths.state_dir())
-        self._external = ExternalNodes(self.nodes, means, logs, monitor.machine.names.own_name, clock, log.member_name)
-        return FaultInjector(log, self._external, means, clock=clock)
+        self._external_nodes = ExternalNodes(
+            self.nodes, means, logs, monitor.machine.names.own_name, clock, log.member_name
+        )
+        return FaultInjector(log, self._external_nodes, means, clock=clock)
 
     # -- what the monitor calls
 
@@ -229,12 +231,12 @@ class ClusterConnection:
     def _pause_probe_while_full(self) -> None:
         """Pause the probe's writes near the storage quota, so that an idle dashboard never fills the database."""
         full = self.dataset.claimed and self.dataset.polled_space.left == 0
-        if full and self._probe_paused is None:
-            self._probe_paused = asyncio.create_task(self.monitor.observer.stop_probe())
+        if full and self._pause_probe_task is None:
+            self._pause_probe_task = asyncio.create_task(self.monitor.observer.stop_probe())
             text = "the cluster is near its quota: probe writes are paused"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
-        elif self._probe_paused is not None and self.dataset.claimed and not (full or self._stop.is_set()):
-            self._probe_paused = None
+        elif self._pause_probe_task is not None and self.dataset.claimed and not (full or self._stop.is_set()):
+            self._pause_probe_task = None
             self.monitor.observer.start_probe()
 
     # -- start and end
@@ -246,9 +248,9 @@ class ClusterConnection:
             text = "--insecure: certificates of nodes are not checked, so a man in the middle can read the API key"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
         with contextlib.suppress(StoppedError):
-            await unless_stopped(self._begin(), self._stop)
+            await unless_stopped(self._start_monitors_and_check_cluster(), self._stop)
 
-    async def _begin(self) -> None:
+    async def _start_monitors_and_check_cluster(self) -> None:
         await self.monitor.start()
         self.generator_monitor.start()
         await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_S), self._read_certificates())
@@ -269,10 +271,10 @@ class ClusterConnection:
 
     async def _read_certificates(self) -> None:
         def again() -> None:
-            self._certificates = asyncio.create_task(self._read_certificates())
+            self._certificate_refresh = asyncio.create_task(self._read_certificates())
 
         self.monitor.health.tracker.expiries = await read_expiries(self.nodes, TlsOptions.of(self._settings))
-        self._certificates = asyncio.get_running_loop().call_later(CERTIFICATES_EVERY_S, again)
+        self._certificate_refresh = asyncio.get_running_loop().call_later(CERTIFICATES_EVERY_S, again)
 
     async def _refuse_wrong_endpoints(self) -> None:
         """Raise ClusterError for a wrong system or rejected credentials. Commands that only monitor get a warning about
@@ -350,7 +352,7 @@ class ClusterConnection:
         return {**summary, "insecure": True} if self.insecure else summary
 
     def _possible_faults(self) -> tuple[FaultKind, ...]:
-        means, near = self._means, all(map(is_loopback, self.nodes))
+        means, near = self._fault_means, all(map(is_loopback, self.nodes))
         return tuple(
             kind for kind in ALL_FAULTS if not means.why_unsupported(kind) and (near or kind in means.commands)
         )
@@ -389,14 +391,14 @@ class ClusterConnection:
     async def close(self) -> None:
         """Resume paused nodes, and end the polls, the connections and the demo cluster's processes."""
         self.incidents.injector.resume_all()
-        if self._external is not None:
+        if self._external_nodes is not None:
             for down in self.incidents.tracker.left_down():
                 self._emit(NoticeGiven(Level.WARNING, down.text, self._clock(), calls_for=down.code))
             # while the nodes are still polled, which shows what a command did
-            for left in await asyncio.to_thread(self._external.close):
+            for left in await asyncio.to_thread(self._external_nodes.close):
                 self._emit(NoticeGiven(Level.ERROR, left.sentence, self._clock(), calls_for=EXIT_UNAVAILABLE))
-        if self._certificates is not None:
-            self._certificates.cancel()
+        if self._certificate_refresh is not None:
+            self._certificate_refresh.cancel()
         await self.generator_monitor.stop()
         await self.monitor.stop()
         self.dataset.close()

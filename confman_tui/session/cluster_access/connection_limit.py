@@ -19,7 +19,7 @@ RESERVED_CONNECTIONS = 30
 """Connections left free for polls, seeding, verification and other programs."""
 RESERVED_IN_STALL = 80
 """Connections left free during a stall, when probe writes hang."""
-STALL_S = 24.0
+LEADER_STALL_DURATION_S = 24.0
 """How long requests hang behind a paused leader, with Consul's default timing."""
 STATUS_TIMEOUT_S = 2.0
 
@@ -56,7 +56,9 @@ class ConnectionLimit:
     def safe_users(self, request_timeout_s: float, stream_connections: int = 0) -> int:
         """Return how many users can send to one node without exceeding the limit, even while the leader hangs."""
         return max(
-            1, max(self.connections - RESERVED_IN_STALL - stream_connections, 30) // ceil(STALL_S / request_timeout_s)
+            1,
+            max(self.connections - RESERVED_IN_STALL - stream_connections, 30)
+            // ceil(LEADER_STALL_DURATION_S / request_timeout_s),
         )
 
     def check(self, plan: RunPlan, nodes: int, *, stalls: bool, stream_connections: int = 0) -> str:

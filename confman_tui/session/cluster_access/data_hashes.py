@@ -29,7 +29,9 @@ async def with_data_compared(cluster: ClusterConnection, health: ClusterHealth, 
         return replace(health, data_not_compared="data hashes (the database has 100 MB or more: use --compare-data)")
     urls = {one.name: one.endpoint for one in health.members if one.endpoint and one.works and one.voter}
     revision = min((tracker.revision_of(url) or 0 for url in urls.values()), default=0)
-    responses = await asyncio.gather(*(_hash(cluster, signs.data_hash, url, revision) for url in urls.values()))
+    responses = await asyncio.gather(
+        *(_request_data_hash(cluster, signs.data_hash, url, revision) for url in urls.values())
+    )
     hashes = {name: found for name, found in zip(urls, responses, strict=True) if isinstance(found, tuple)}
     # Hashes are comparable only between members that have compacted the same revisions.
     compacted = [one for one, _ in hashes.values()]
@@ -43,7 +45,7 @@ async def with_data_compared(cluster: ClusterConnection, health: ClusterHealth, 
     )
 
 
-async def show_comparison(cluster: ClusterConnection) -> None:
+async def compare_and_publish_result(cluster: ClusterConnection) -> None:
     monitor, tracker = cluster.monitor, cluster.monitor.health.tracker
     signs = signs_of(cluster.system)
     if signs is None or signs.data_hash is None:
@@ -77,7 +79,9 @@ async def compare_again(cluster: ClusterConnection) -> str:
     return "; ".join(filter(None, (compared, missing and f"not compared: {missing}")))
 
 
-async def _hash(cluster: ClusterConnection, data_hash: DataHash, url: str, revision: int) -> tuple[int, int] | str:
+async def _request_data_hash(
+    cluster: ClusterConnection, data_hash: DataHash, url: str, revision: int
+) -> tuple[int, int] | str:
     """Return the compacted revision and the hash, or why there is none."""
     try:
         response = await cluster.data_client.invoke(url, data_hash.request(revision), MAX_HEALTH_BYTES)

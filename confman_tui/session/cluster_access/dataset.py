@@ -42,7 +42,7 @@ from confman_tui.workloads.keyspace import KeySpace
 from confman_tui.workloads.probe import key_prefix
 
 PROGRESS_EVERY_S = 0.1
-ESTIMATE_AFTER_S = 0.5
+MIN_ELAPSED_FOR_ESTIMATE_S = 0.5
 """The remaining time is not estimated earlier, since the first write takes longer than the others."""
 
 
@@ -53,18 +53,18 @@ class Progress:
         self._activity = activity
         self._emit = emit
         self._began = self._emitted_at = time.monotonic()
-        self._first: int | None = None
+        self._initial_done_count: int | None = None
 
     def __call__(self, done: int, total: int) -> None:
         at = time.monotonic()
-        if self._first is None:
-            self._first = done
+        if self._initial_done_count is None:
+            self._initial_done_count = done
         if done < total and at - self._emitted_at < PROGRESS_EVERY_S:
             return
         self._emitted_at = at
         elapsed = at - self._began
-        rate = (done - self._first) / elapsed if elapsed > 0 else 0.0
-        left = (total - done) / rate if rate > 0 and elapsed >= ESTIMATE_AFTER_S else None
+        rate = (done - self._initial_done_count) / elapsed if elapsed > 0 else 0.0
+        left = (total - done) / rate if rate > 0 and elapsed >= MIN_ELAPSED_FOR_ESTIMATE_S else None
         self._emit(ProgressMade(self._activity, done, total, rate, left))
 
 
@@ -87,7 +87,7 @@ class Dataset:
         """The seeded (namespace, key) pairs, and those added by `fill`."""
         self.seeded_bytes = 0
         """The size of each seeded value."""
-        self._seeded_keys: tuple[tuple[str, str], ...] = ()
+        self._keys_before_fill: tuple[tuple[str, str], ...] = ()
         self.seeded = False
         """Whether all of the tier's keys exist."""
         self.maybe_overwritten = False
@@ -98,15 +98,15 @@ class Dataset:
         self._monitor = monitor
         self._emit = emit
         self._stop = stop
-        self._ending = ending or asyncio.Event()
+        self._program_exiting = ending or asyncio.Event()
         """Set when the program ends: work that may continue after a stop is then stopped, too."""
         self._clock = clock
         self._lease: Lease | None = None
         self._key_space: KeySpace | None = None
-        self._leftovers: tuple[str, ...] = ()
-        self._space = Space()
-        self._quota_unread: list[str] = []
-        self._other_keys: int | None = None
+        self._leftover_namespaces: tuple[str, ...] = ()
+        self._last_known_quota = Space()
+        self._members_with_unknown_quota: list[str] = []
+        self._other_programs_key_count: int | None = None
         """Counted once, because that is expensive for a large cluster."""
         self.registry_files: tuple[str, ...] = ()
         """The path of the JSON file that lists the seeded keys; empty until it is written."""
@@ -128,39 +128,39 @@ class Dataset:
     async def space(self) -> Space:
         """Request the remaining quota from the nodes."""
         found = await Space.query(self._client, self._monitor.view.responding)
-        if found.assumed and not self._space.assumed:
+        if found.assumed and not self._last_known_quota.assumed:
             outcome = "it is not checked" if found.left is None else "etcd's default of 2 GB is assumed"
             self._emit(NoticeGiven(Level.WARNING, f"the nodes don't tell their quota: {outcome}", self._clock()))
         elif not found.assumed and self._client.system.metrics.space is not None:
             self._warn_of_unread_quota(found)
         if found == Space():
             return self.polled_space
-        self._space = found
+        self._last_known_quota = found
         return found
 
     def _warn_of_unread_quota(self, found: Space) -> None:
         """Warn of members with an unknown quota: one that runs out of space stops the whole cluster's writes."""
         unread = [one.name for one in self._monitor.view.membership.members if one.endpoint not in found.read_on]
-        if unread and unread != self._quota_unread:
+        if unread and unread != self._members_with_unknown_quota:
             text = f"the quota is not checked on {', '.join(unread)}: a smaller one there can stop all writes"
             hint = "; add every member to --nodes, or use --discover" * bool(self._monitor.view.membership.unlisted)
             self._emit(NoticeGiven(Level.WARNING, text + hint, self._clock()))
-        self._quota_unread = unread
+        self._members_with_unknown_quota = unread
 
     @property
     def polled_space(self) -> Space:
         """The remaining quota without a request: from the last known quota and the polled database sizes."""
-        health = self._monitor.health.current if self._space.limit is not None else None
+        health = self._monitor.health.current if self._last_known_quota.limit is not None else None
         sizes = [member.db_bytes for member in health.members if member.db_bytes] if health is not None else []
-        return self._space.with_db_size(max(sizes)) if sizes else self._space
+        return self._last_known_quota.with_db_size(max(sizes)) if sizes else self._last_known_quota
 
     async def count_keys(self, node: str) -> int:
         if self._client.system.facts.has_namespaces:
             with contextlib.suppress(KeyReadOnlyError):
                 return await self._client.count_entries(node)
-        if self._other_keys is None:
-            self._other_keys = await removal.count_other_keys(self._client, node)
-        return self._other_keys + await self._client.count_entries(node, NAMESPACE_PREFIX)
+        if self._other_programs_key_count is None:
+            self._other_programs_key_count = await removal.count_other_keys(self._client, node)
+        return self._other_programs_key_count + await self._client.count_entries(node, NAMESPACE_PREFIX)
 
     @property
     def claimed(self) -> bool:
@@ -184,13 +184,13 @@ class Dataset:
         tiers reserved from other machines are included, whose programs may or may not still run."""
         node = self._leader() or self._monitor.live()[0]
         seen = await removal.survey(
-            self._client, node, claimed_elsewhere=claimed_elsewhere, other_keys=self._other_keys
+            self._client, node, claimed_elsewhere=claimed_elsewhere, other_keys=self._other_programs_key_count
         )
-        self._other_keys = seen.other_keys
+        self._other_programs_key_count = seen.other_keys
         if (tier := self.settings.clean_tier) is not None:
             free = tuple(name for name in seen.free if is_of_tier(name, tier))
             seen = replace(seen, free=free, used=tuple(one for one in seen.used if one.tier == tier))
-        self._leftovers = seen.free
+        self._leftover_namespaces = seen.free
         return seen
 
     async def announce_leftovers(self) -> None:
@@ -204,25 +204,27 @@ class Dataset:
         if seen.others:
             text = f"the cluster holds {seen.others} of others; the benchmark writes under bench-{self.tier.name}-…"
             self._emit(NoticeGiven(Level.INFO, text, self._clock()))
-        self._leftovers = tuple(name for name in seen.free if name != mine and name not in SHARED_NAMESPACES)
-        if self._leftovers:
-            self._emit(LeftoversFound(self._leftovers))
+        self._leftover_namespaces = tuple(name for name in seen.free if name != mine and name not in SHARED_NAMESPACES)
+        if self._leftover_namespaces:
+            self._emit(LeftoversFound(self._leftover_namespaces))
 
     async def remove_leftovers(self) -> None:
         """Remove the unreserved namespaces found by `survey`, except this program's own seeded data."""
         if self.settings.command != CLEAN:
             # The dashboard may have been open for hours: this or another program may use some of them by now.
-            announced = set(self._leftovers) - {self._lease.namespace if self._lease is not None else ""}
-            self._leftovers = tuple(sorted(announced.intersection((await self.survey(claimed_elsewhere=False)).free)))
+            announced = set(self._leftover_namespaces) - {self._lease.namespace if self._lease is not None else ""}
+            self._leftover_namespaces = tuple(
+                sorted(announced.intersection((await self.survey(claimed_elsewhere=False)).free))
+            )
         own = set(self.namespaces) if self.seeded else set()
-        removed = tuple(name for name in self._leftovers if name not in own)
+        removed = tuple(name for name in self._leftover_namespaces if name not in own)
         await removal.remove(self._client, self._leader, removed, Progress(Phase.CLEANING, self._emit), self._stop)
         if self._stop.is_set():
             text = "stopped: data of earlier runs is still there"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
             return
-        in_use = len(self._leftovers) - len(removed)
-        self._leftovers = ()
+        in_use = len(self._leftover_namespaces) - len(removed)
+        self._leftover_namespaces = ()
         self._emit(LeftoversFound(()))
         self._emit(
             NoticeGiven(
@@ -244,7 +246,7 @@ class Dataset:
         (await self.space()).check("seeding", self.tier.keys, payload_bytes or self.default_value_bytes)
         await check_value_size(self._client, self._leader(), payload_bytes or self.default_value_bytes)
         self.dirty = True
-        self._seeded_keys = ()
+        self._keys_before_fill = ()
         self.seeded_bytes = payload_bytes or self.default_value_bytes
         keys = await seeding.seed(
             self._client,
@@ -302,7 +304,7 @@ class Dataset:
     async def fill(self, count: int) -> None:
         """Write ``count`` additional keys, which are then read like the seeded ones; fewer after a stop."""
         (await self.space()).check("seeding", count, self.seeded_bytes)
-        self._seeded_keys = self._seeded_keys or self.keys
+        self._keys_before_fill = self._keys_before_fill or self.keys
         more = await seeding.fill(
             self._client,
             self._leader,
@@ -316,9 +318,9 @@ class Dataset:
 
     async def remove_filled(self) -> None:
         """Remove the keys written by `fill`, even after a stop."""
-        if self._seeded_keys:
-            self.keys, self._seeded_keys = self._seeded_keys, ()
-            await self._reset(self._ending)
+        if self._keys_before_fill:
+            self.keys, self._keys_before_fill = self._keys_before_fill, ()
+            await self._reset(self._program_exiting)
 
     async def seed_workload_keys(self, workload: Workload, payload_bytes: int) -> KeySpace:
         """Create a workload's own keys for one run; fewer after a stop. Raises UsageError if they would not fit."""

@@ -8,7 +8,7 @@ from confman_tui.cluster.states import OTHER_CLUSTER, ClusterView, NodeState, No
 from confman_tui.core.errors import UsageError
 from confman_tui.session.monitors.cluster_monitor import Monitor
 
-AGREE_WITHIN_TIMEOUTS = 3
+MAX_ELECTION_TIMEOUTS_TO_AGREE = 3
 """The nodes of one cluster name the same leader, or none, after this many election timeouts."""
 
 
@@ -22,7 +22,7 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
         raise UsageError(f"{membership.endpoints[0]} is a learner, which takes no requests: add a voter to --nodes")
     if membership.reported:
         return
-    within_s = AGREE_WITHIN_TIMEOUTS * monitor.facts.longest_election_timeout_s
+    within_s = MAX_ELECTION_TIMEOUTS_TO_AGREE * monitor.facts.longest_election_timeout_s
     if await monitor.wait_for(lambda view: not _nodes_disagreeing_on_leader(view, writing), within_s):
         return
     named = ", ".join(
@@ -34,7 +34,7 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
     )
 
 
-def refuse_contradictions(health: ClusterHealth) -> None:
+def refuse_inconsistent_members(health: ClusterHealth) -> None:
     for finding in health.contradictions:
         raise MixedClustersError(f"{finding.text}; writing to such a cluster is refused. {finding.advice}")
 

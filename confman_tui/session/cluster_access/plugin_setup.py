@@ -17,7 +17,7 @@ from confman_tui.systems.interface import System
 from confman_tui.systems.plugin_system import PluginSystem, failure_text
 from confman_tui.systems.registry import reference
 
-_RETRY_S = 0.25
+_SETUP_RETRY_INTERVAL_S = 0.25
 
 
 def configured_system(name: str, settings: Settings) -> System:
@@ -56,7 +56,7 @@ async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Setti
                     raise
         if not writing:
             return {}
-        await asyncio.sleep(_RETRY_S)
+        await asyncio.sleep(_SETUP_RETRY_INTERVAL_S)
 
 
 def _detected_options(detected: Mapping[str, object] | PluginError | None) -> dict[str, str]:

@@ -19,7 +19,7 @@ from confman_tui.session.events import Event, SampleRecorded
 
 EVENT_TYPES: Mapping[str, type[Event]] = {kind.__name__: kind for kind in get_args(Event)}
 
-_LATENCY_BITS = 7
+_LATENCY_SIGNIFICANT_BITS = 7
 """Latencies are stored in histogram buckets, 64 per doubling, so at most 1.6 % wide. Exact values would make the file
 ten times as large."""
 
@@ -45,7 +45,7 @@ def _with_bucketed_latencies(sample: SecondSample) -> SecondSample:
     counts: Counter[int] = Counter()
     item = counts.get
     for value, count in sample.latencies.items():
-        shift = max(value.bit_length() - _LATENCY_BITS, 0)
+        shift = max(value.bit_length() - _LATENCY_SIGNIFICANT_BITS, 0)
         slot = value >> shift << shift
         counts[slot] = item(slot, 0) + count
     return replace(sample, latencies=counts)

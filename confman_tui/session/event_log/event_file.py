@@ -43,15 +43,15 @@ class EventsWriter:
         """The number of events dropped because the disk was too slow or they could not be encoded."""
         self._on_error = on_error
         self._codec = EventCodec()
-        self._waiting: deque[tuple[float, Event]] = deque()
-        self._end = threading.Event()
+        self._queued_events: deque[tuple[float, Event]] = deque()
+        self._close_requested = threading.Event()
         header = EventLogHeader(FORMAT_VERSION, started, __version__)
         try:
             # unbuffered, so that written data survives the end of this process
             self._file: BinaryIO = path.open("wb", buffering=0)
         except OSError as error:
             raise ResultsError(f"{path} can't be written: {os_error_text(error)}") from error
-        self._member = _new_gzip_member()
+        self._compressor = _new_gzip_member()
         self._flushes = 0
         self._unwritten_header: bytes = msgspec.json.encode(header) + b"\n"
         self._thread = threading.Thread(target=self._flush_until_closed, name="events file", daemon=True)
@@ -59,29 +59,29 @@ class EventsWriter:
 
     def write(self, at: float, event: Event) -> None:
         """Queue an event emitted at ``at``. Any thread may call this, but only one at a time. Never raises."""
-        if self.error or self._end.is_set() or len(self._waiting) >= MAX_QUEUED_EVENTS:
+        if self.error or self._close_requested.is_set() or len(self._queued_events) >= MAX_QUEUED_EVENTS:
             self.lost += 1
             return
-        self._waiting.append((at, event))
+        self._queued_events.append((at, event))
 
     def close(self) -> None:
         """Write the queued events and close the file. Gives up after 5 s without progress."""
-        self._end.set()
+        self._close_requested.set()
         left = -1
-        while self._thread.is_alive() and left != (left := len(self._waiting)):
+        while self._thread.is_alive() and left != (left := len(self._queued_events)):
             self._thread.join(_CLOSE_TIMEOUT_S)
 
     def _flush_until_closed(self) -> None:
         ended = False
         while not ended:
-            ended = self._end.wait(FLUSH_INTERVAL_S)
+            ended = self._close_requested.wait(FLUSH_INTERVAL_S)
             while not self.error:
-                last = ended and len(self._waiting) <= _MAX_BATCH_EVENTS
+                last = ended and len(self._queued_events) <= _MAX_BATCH_EVENTS
                 try:
                     self._flush(last)
                 except OSError as error:
                     self._fail(error)
-                if last or len(self._waiting) < _MAX_BATCH_EVENTS:
+                if last or len(self._queued_events) < _MAX_BATCH_EVENTS:
                     break
         try:
             self._file.close()
@@ -93,20 +93,20 @@ class EventsWriter:
         self._unwritten_header = b""
         if not plain and not ended:
             return
-        packed = self._member.compress(plain)
+        packed = self._compressor.compress(plain)
         self._flushes += 1
         if ended or self._flushes >= FLUSHES_PER_GZIP_MEMBER:
-            packed += self._member.flush(zlib.Z_FINISH)
-            self._member, self._flushes = _new_gzip_member(), 0
+            packed += self._compressor.flush(zlib.Z_FINISH)
+            self._compressor, self._flushes = _new_gzip_member(), 0
         else:
-            packed += self._member.flush(zlib.Z_SYNC_FLUSH)
+            packed += self._compressor.flush(zlib.Z_SYNC_FLUSH)
         _write_all(self._file, packed)
         if ended:
             os.fsync(self._file.fileno())
 
     def _lines(self) -> Iterator[bytes]:
-        for _ in range(min(len(self._waiting), _MAX_BATCH_EVENTS)):
-            at, event = self._waiting.popleft()
+        for _ in range(min(len(self._queued_events), _MAX_BATCH_EVENTS)):
+            at, event = self._queued_events.popleft()
             try:
                 yield self._codec.encode(at, event)
             except (TypeError, ValueError):

@@ -89,29 +89,29 @@ class Recording:
         """Open the file and write ``before``, the events that describe the current state. With ``sparse``, events are
         thinned out by `WatchEventFilter`. ``on_error`` may be called from any thread."""
         self.folder = folder
-        self._sparse = WatchEventFilter() if sparse else None
-        self._ends: float | None = None
-        self._events: EventsWriter | None = None
+        self._event_filter = WatchEventFilter() if sparse else None
+        self._record_until: float | None = None
+        self._writer: EventsWriter | None = None
         try:
-            self._events = EventsWriter(folder.path / EVENTS, at, on_error=on_error)
+            self._writer = EventsWriter(folder.path / EVENTS, at, on_error=on_error)
         except ResultsError as error:
             on_error(str(error))
         for event in before:
             self.write(at, event)
 
     def write(self, at: float, event: Event) -> None:
-        if self._events is not None and (self._sparse is None or self._sparse.should_save(at, event)):
-            self._events.write(at, event)
+        if self._writer is not None and (self._event_filter is None or self._event_filter.should_save(at, event)):
+            self._writer.write(at, event)
 
     def end_soon(self, at: float) -> None:
         """Note the run's end; events are still recorded for some seconds. Only the first call counts."""
-        if self._ends is None:
-            self._ends = at + RECORD_AFTER_END_S
+        if self._record_until is None:
+            self._record_until = at + RECORD_AFTER_END_S
 
     def is_over(self, at: float) -> bool:
-        return self._ends is not None and at >= self._ends
+        return self._record_until is not None and at >= self._record_until
 
     def close(self) -> None:
-        events, self._events = self._events, None
+        events, self._writer = self._writer, None
         if events is not None:
             events.close()

@@ -44,7 +44,7 @@ class RecordedEvents:
         """The time of the last event, in seconds since the epoch."""
         self.start = min(max(self._times[0], self._reader.started), self.end)
         """When the run began; earlier events describe the state at that moment."""
-        self._failed: set[int] = set()
+        self._skipped_indexes: set[int] = set()
 
     def __len__(self) -> int:
         return len(self._lines)
@@ -68,7 +68,7 @@ class RecordedEvents:
     def numbered(self, first: int, stop: int) -> Iterator[tuple[int, float, Event]]:
         """Yield (index, time, event) for this range of indexes, skipping unreadable events."""
         for number in range(first, min(stop, len(self._lines))):
-            if number in self._failed:
+            if number in self._skipped_indexes:
                 continue
             line = self._lines[number]
             try:
@@ -78,8 +78,8 @@ class RecordedEvents:
 
     def leave_out(self, number: int, error: ValueError) -> None:
         """Count an unreadable or invalid event, and skip it from now on."""
-        if number not in self._failed:
-            self._failed.add(number)
+        if number not in self._skipped_indexes:
+            self._skipped_indexes.add(number)
             self._reader.count_error(error)
 
 
@@ -89,12 +89,12 @@ class ReplayClock:
     def __init__(self, start: float, end: float, real: Clock = now) -> None:
         self.start, self.end = start, end
         self._real_clock = real
-        self._anchor = (real(), start)
+        self._real_and_replay_time_at_seek = (real(), start)
         self._speed = 1.0
         self._paused = False
 
     def __call__(self) -> float:
-        since, position = self._anchor
+        since, position = self._real_and_replay_time_at_seek
         if self._paused:
             return position
         return min(self.end, position + (self._real_clock() - since) * self._speed)
@@ -116,7 +116,7 @@ class ReplayClock:
         return self() >= self.end
 
     def seek(self, at: float) -> None:
-        self._anchor = (self._real_clock(), min(max(at, self.start), self.end))
+        self._real_and_replay_time_at_seek = (self._real_clock(), min(max(at, self.start), self.end))
 
     def pause(self, paused: bool = True) -> None:
         self.seek(self())

@@ -50,7 +50,7 @@ QUIET_RUN_DRAIN_INTERVAL_S = 0.5
 UNCHANGED_VIEW_INTERVAL_S = 1.0
 FAST_POLLING_WAIT_S = 0.3
 """The longest delay of a fault while fast polling starts, so that the state before it is known precisely."""
-SETTLE_WITHIN_S = 8.0
+HEALTH_CONCLUSIVE_TIMEOUT_S = 8.0
 """How long health may stay undecided: enough for two checks to time out, or to detect a stuck applied index."""
 LAG_TIMER_S, QUIET_RUN_LAG_TIMER_S = 0.25, 0.5
 
@@ -89,8 +89,8 @@ class Monitor:
     """Start and end of the last noticeable freeze of this process."""
     _view_emitted_at = 0.0
     _loop: asyncio.AbstractEventLoop | None = None
-    _untrusted: dict[str, str]
-    _local_limit_text = ""
+    _certificate_errors_by_node: dict[str, str]
+    _why_polls_not_sent = ""
     _fast_polling_began: asyncio.Event
 
     def __init__(
@@ -131,9 +131,9 @@ class Monitor:
             on_members=self._on_members,
         )
         self.register_listeners = []
-        self._untrusted = {}
+        self._certificate_errors_by_node = {}
         self._tasks: list[asyncio.Task[None]] = []
-        self._changed = asyncio.Event()
+        self._poll_processed = asyncio.Event()
         self._fast_polling_began = asyncio.Event()
 
     # -- start and stop
@@ -163,8 +163,8 @@ class Monitor:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(FAST_POLLING_WAIT_S):
                 while not (self.observer.polling_fast and self.observer.polls >= before + len(self.nodes)):
-                    self._changed.clear()
-                    await self._changed.wait()
+                    self._poll_processed.clear()
+                    await self._poll_processed.wait()
 
     def _on_load_trouble(self, reason: str) -> None:
         # On the load's thread. The loop may be gone if the user left at once.
@@ -226,7 +226,7 @@ class Monitor:
         stranger = (
             f"; leader {view.unconfigured_leader} is not among --nodes" if view.unconfigured_leader is not None else ""
         )
-        local_limit = f"{self._local_limit_text}; " if self._local_limit_text else ""
+        local_limit = f"{self._why_polls_not_sent}; " if self._why_polls_not_sent else ""
         slow = "; --poll-timeout gives slow nodes more time" * all(one.state is NodeState.SILENT for one in view.nodes)
         return f"{local_limit}{term}{', '.join(parts)}{stranger}{slow}"
 
@@ -235,8 +235,8 @@ class Monitor:
         try:
             async with asyncio.timeout(deadline_s):
                 while not condition(self.view):
-                    self._changed.clear()
-                    await self._changed.wait()
+                    self._poll_processed.clear()
+                    await self._poll_processed.wait()
         except TimeoutError:
             return condition(self.view)
         return True
@@ -261,12 +261,12 @@ class Monitor:
                 self.observer.poll_faster("evidence about a member is outstanding")
             return settled or stopped()
 
-        await self.wait_for(is_settled, SETTLE_WITHIN_S + 3 * self.pace.poll_timeout_s)
+        await self.wait_for(is_settled, HEALTH_CONCLUSIVE_TIMEOUT_S + 3 * self.pace.poll_timeout_s)
         return self.health.refresh(self.view)
 
     def reject_wrong_nodes(self) -> None:
         """Raise ClusterError if a node's certificate is not accepted, or the node is not the expected system."""
-        for url, why in self._untrusted.items():
+        for url, why in self._certificate_errors_by_node.items():
             raise ClusterError(f"no connection to {url}: {why}")
         for node in self.view.nodes:
             if node.state is NodeState.NOT_CONFMAN:
@@ -302,18 +302,18 @@ class Monitor:
             self.listener.on_fact(fact)
 
     def _on_poll(self, poll: Poll) -> None:
-        local_limit, self._local_limit_text = (
-            self._local_limit_text,
+        local_limit, self._why_polls_not_sent = (
+            self._why_polls_not_sent,
             poll.detail if poll.kind is PollKind.NOT_SENT else "",
         )
-        if self._local_limit_text:
-            if self._local_limit_text != local_limit:
-                self._on_observer_trouble(f"the nodes can't be polled; {self._local_limit_text}")
+        if self._why_polls_not_sent:
+            if self._why_polls_not_sent != local_limit:
+                self._on_observer_trouble(f"the nodes can't be polled; {self._why_polls_not_sent}")
             return
         if poll.kind is PollKind.UNTRUSTED:
-            self._untrusted[poll.node] = poll.detail
-        elif self._untrusted:
-            self._untrusted.pop(poll.node, None)
+            self._certificate_errors_by_node[poll.node] = poll.detail
+        elif self._certificate_errors_by_node:
+            self._certificate_errors_by_node.pop(poll.node, None)
         facts = self.machine.apply(poll)
         self.recorder.stream.evidence.polled(poll.sent, poll.answered, poll.node, poll.role == "leader")
         view = self.view
@@ -328,7 +328,7 @@ class Monitor:
             self._view_emitted_at = view.at
             self._emit(ClusterChanged(view, self.loop_lag_s, news=self.machine.changed))
         self.health.on_poll(poll, view, view_changed=self.machine.changed, under_load=self._is_run_without_trouble())
-        self._changed.set()
+        self._poll_processed.set()
 
     def drain(self) -> None:
         """Collect the writes that finished since the last call, and emit their counts and any write downtime."""

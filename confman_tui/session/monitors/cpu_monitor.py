@@ -72,19 +72,19 @@ class CpuMeter:
         """``own_pids`` returns the demo nodes' pids; if it is None, the processes behind the ports of the responding
         nodes are looked up. ``load_thread`` returns the native ID of the load's thread."""
         self._nodes = tuple(nodes)
-        self._own_pids = own_pids
+        self._get_demo_pids = own_pids
         self._responding = responding
         self._load_thread = load_thread
         self._monotonic = monotonic
-        self._local: tuple[str, ...] | None = None
+        self._local_nodes: tuple[str, ...] | None = None
         self._pid = os.getpid()
         self._children: dict[int, psutil.Process] = {}
-        self._children_at = -math.inf
+        self._last_child_search_at = -math.inf
         self._node_processes: dict[str, psutil.Process] = {}
-        self._search_at = -math.inf
-        self._search_s = MIN_NODE_SEARCH_INTERVAL_S
-        self._at: float | None = None
-        self._machine: tuple[float, float] | None = None
+        self._last_node_search_at = -math.inf
+        self._node_search_interval_s = MIN_NODE_SEARCH_INTERVAL_S
+        self._last_read_at: float | None = None
+        self._last_machine_total_and_busy_s: tuple[float, float] | None = None
         self._last_wait: tuple[int, float] | None = None
         """The load's thread, and how long it had waited for a core at the last reading."""
         self._cpu_s_by_pid: dict[int, float] = {}
@@ -93,11 +93,11 @@ class CpuMeter:
         """Return the CPU use since the last call; the first call only takes the starting values."""
         at = self._monotonic()
         self._find_nodes(at)
-        if at - self._children_at >= CHILD_SEARCH_INTERVAL_S:
-            self._children_at = at
+        if at - self._last_child_search_at >= CHILD_SEARCH_INTERVAL_S:
+            self._last_child_search_at = at
             self._find_children()
-        seconds = at - self._at if self._at is not None else 0.0
-        self._at = at
+        seconds = at - self._last_read_at if self._last_read_at is not None else 0.0
+        self._last_read_at = at
         machine, wait = self._read_machine(), self._read_run_queue_share(seconds)
         spent: dict[int, float] = {self._pid: time.process_time()}
         _collect_cpu_times(self._children, spent)
@@ -131,14 +131,14 @@ class CpuMeter:
         # As in psutil's cpu_percent: a guest's time is also included in the user's.
         whole = sum(times) - getattr(times, "guest", 0.0) - getattr(times, "guest_nice", 0.0)
         busy = whole - times.idle - getattr(times, "iowait", 0.0)
-        before, self._machine = self._machine, (whole, busy)
+        before, self._last_machine_total_and_busy_s = self._last_machine_total_and_busy_s, (whole, busy)
         if before is None or whole <= before[0]:
             return None
         return min(1.0, max(0.0, (busy - before[1]) / (whole - before[0])))
 
     def rescan_children(self) -> None:
         """Search for this program's child processes at the next reading. Thread-safe."""
-        self._children_at = -math.inf
+        self._last_child_search_at = -math.inf
 
     def _find_children(self) -> None:
         with suppress(psutil.Error, OSError):
@@ -149,8 +149,8 @@ class CpuMeter:
             self._children = {pid: self._children.get(pid, child) for pid, child in found.items()}
 
     def _find_nodes(self, at: float) -> None:
-        if self._own_pids is not None:
-            pids = self._own_pids()
+        if self._get_demo_pids is not None:
+            pids = self._get_demo_pids()
             for node, pid in pids.items():
                 if node not in self._node_processes or self._node_processes[node].pid != pid:
                     self._node_processes.pop(node, None)
@@ -161,15 +161,15 @@ class CpuMeter:
             for pid in pids.values():
                 self._children.pop(pid, None)
             return
-        if self._local is None:
-            self._local = local_nodes(self._nodes)
+        if self._local_nodes is None:
+            self._local_nodes = local_nodes(self._nodes)
         responding = self._responding()
-        missing = [node for node in self._local if node in responding and node not in self._node_processes]
+        missing = [node for node in self._local_nodes if node in responding and node not in self._node_processes]
         if not missing:
-            self._search_s = MIN_NODE_SEARCH_INTERVAL_S
-        elif at - self._search_at >= self._search_s:
-            self._search_at = at
-            self._search_s = min(MAX_NODE_SEARCH_INTERVAL_S, 2 * self._search_s)
+            self._node_search_interval_s = MIN_NODE_SEARCH_INTERVAL_S
+        elif at - self._last_node_search_at >= self._node_search_interval_s:
+            self._last_node_search_at = at
+            self._node_search_interval_s = min(MAX_NODE_SEARCH_INTERVAL_S, 2 * self._node_search_interval_s)
             self._node_processes.update(processes_of(missing))
 
 
@@ -205,14 +205,14 @@ class GeneratorMonitor:
         self._loop_lag = loop_lag
         self._emit = emit
         self._clock = clock
-        self._aligned_at = 0.0
+        self._reading_schedule_start = 0.0
         self._last_tui_report: tuple[float, float] | None = None
         self._wake = asyncio.Event()
         self._has_read = asyncio.Event()
         self._task: asyncio.Task[None] | None = None
 
     def start(self) -> None:
-        self._aligned_at = self._clock()
+        self._reading_schedule_start = self._clock()
         self._task = asyncio.create_task(self._sample_forever(), name="generator watch")
 
     async def stop(self) -> None:
@@ -242,12 +242,12 @@ class GeneratorMonitor:
     def align(self, at: float) -> None:
         """Time further readings to fall just before each one-second sample of the run ends; one sample ends at
         ``at``."""
-        self._aligned_at = at - READ_AHEAD_S
+        self._reading_schedule_start = at - READ_AHEAD_S
 
     async def _sample_forever(self) -> None:
         await asyncio.to_thread(self._meter.read)
         while True:
-            wait = PERIOD_S - (self._clock() - self._aligned_at) % PERIOD_S
+            wait = PERIOD_S - (self._clock() - self._reading_schedule_start) % PERIOD_S
             # a timer may fire slightly early, and shares of such a short time would be meaningless
             with suppress(TimeoutError):
                 async with asyncio.timeout(wait if wait >= MIN_READING_INTERVAL_S else wait + PERIOD_S):

@@ -20,16 +20,16 @@ class ElectionStrain:
 
     def __init__(self, metrics: MetricsHistory) -> None:
         self._metrics = metrics
-        self._waiting: dict[float, Election] = {}
+        self._awaiting_metrics_by_start_time: dict[float, Election] = {}
 
     def with_strain_evidence(self, election: Election) -> Election:
         """Return the election, with the leaders' strain added if it is spurious and the metrics have arrived."""
         if election.cause is not ElectionCause.SPURIOUS or election.old_leader is None:
             return election
-        self._waiting.pop(election.origin, None)
+        self._awaiting_metrics_by_start_time.pop(election.origin, None)
         known_until = self._metrics.known_until(election.old_leader)
         if known_until is None or known_until < _term_advanced_at(election):
-            self._waiting[election.origin] = election
+            self._awaiting_metrics_by_start_time[election.origin] = election
             return election
         # one that was elected again is the old leader, and named once
         names = {election.new_leader: "the new one", election.old_leader: "the old leader"}
@@ -43,9 +43,9 @@ class ElectionStrain:
     def pop_newly_explained(self, now: float) -> tuple[Election, ...]:
         """Return the elections whose metrics have arrived since they were reported, with the evidence added."""
         ready = []
-        for election in tuple(self._waiting.values()):
+        for election in tuple(self._awaiting_metrics_by_start_time.values()):
             if now - _term_advanced_at(election) > METRICS_TIMEOUT_S:
-                del self._waiting[election.origin]
+                del self._awaiting_metrics_by_start_time[election.origin]
             elif (whole := self.with_strain_evidence(election)) != election:
                 ready.append(whole)
         return tuple(ready)

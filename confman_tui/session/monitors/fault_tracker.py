@@ -21,9 +21,9 @@ from confman_tui.settings.fault_kinds import ALL_FAULTS, ENDS_PROCESS, UNDONE_BY
 
 COMMAND_LIMIT_S = 60.0
 """An upper bound for a fault command and its effect."""
-LEADERLESS_TIMEOUTS = 5
+MAX_LEADERLESS_ELECTION_TIMEOUTS = 5
 """Faults are undone once the cluster has had no working leader for this many of its longest election timeouts."""
-_KEEP_FAST_EVERY_S = 1.0
+_RENEW_FAST_POLLING_EVERY_S = 1.0
 """How often fast polling is renewed; it would end while a slow fault command has no visible effect yet."""
 
 
@@ -36,7 +36,7 @@ class FaultTracker:
         self._monitor = monitor
         self._recovery_timer = recovery_timer
         self._emit = emit
-        self._sped_up_at = 0.0
+        self._fast_polling_renewed_at = 0.0
         self._leaderless_since: float | None = None
 
     async def prepare(self, kind: FaultKind, target: str, nodes: Sequence[str], *, by: str) -> None:
@@ -76,8 +76,8 @@ class FaultTracker:
         self.log.observe(view)
         self._report_changes()
         self._undo_if_leaderless(view)
-        if view.at - self._sped_up_at > _KEEP_FAST_EVERY_S and self.unsettled():
-            self._sped_up_at = view.at
+        if view.at - self._fast_polling_renewed_at > _RENEW_FAST_POLLING_EVERY_S and self.unsettled():
+            self._fast_polling_renewed_at = view.at
             self._monitor.observer.poll_faster("a fault or a recovery is in progress")
 
     def _undo_if_leaderless(self, view: ClusterView) -> None:
@@ -90,7 +90,7 @@ class FaultTracker:
             return
         self._leaderless_since = self._leaderless_since or view.at
         leaderless_s = view.at - self._leaderless_since
-        if leaderless_s < LEADERLESS_TIMEOUTS * active[0].limits.election_timeout_s:
+        if leaderless_s < MAX_LEADERLESS_ELECTION_TIMEOUTS * active[0].limits.election_timeout_s:
             return
         for cycle in active:
             if cycle.leaderless_s is None:

@@ -11,7 +11,7 @@ from confman_tui.session.events import HealthChanged, Sink
 from confman_tui.systems.vitals import HealthLimits
 
 INTERVAL_S = 1.0
-UNSETTLED_EVERY_S = 0.25
+INCONCLUSIVE_HEALTH_INTERVAL_S = 0.25
 UNDER_LOAD_EVERY_S = 5.0
 """The interval during an undisturbed run, where any work on this thread delays the load's requests."""
 
@@ -35,7 +35,11 @@ class HealthMonitor:
             due = due and (view.at - self._first_poll_at >= INTERVAL_S or self.tracker.assess(view).settled)
         else:
             every_s = (
-                UNSETTLED_EVERY_S if not self.current.settled else UNDER_LOAD_EVERY_S if under_load else INTERVAL_S
+                INCONCLUSIVE_HEALTH_INTERVAL_S
+                if not self.current.settled
+                else UNDER_LOAD_EVERY_S
+                if under_load
+                else INTERVAL_S
             )
             due = urgent or view.at - self.current.at >= every_s
         if due:
@@ -48,10 +52,14 @@ class HealthMonitor:
         remaining = {(finding.kind, finding.subject) for finding in health.findings}
         raised = tuple(finding for finding in health.findings if finding.key not in old)
         cleared = tuple(finding for finding in old.values() if (finding.kind, finding.subject) not in remaining)
-        news = before is None or bool(raised or cleared) or _roles_and_tolerance(before) != _roles_and_tolerance(health)
+        news = (
+            before is None
+            or bool(raised or cleared)
+            or _roles_and_fault_tolerance(before) != _roles_and_fault_tolerance(health)
+        )
         self._emit(HealthChanged(health, news, raised, cleared))
         return health
 
 
-def _roles_and_tolerance(health: ClusterHealth) -> list[object]:
+def _roles_and_fault_tolerance(health: ClusterHealth) -> list[object]:
     return [*((member.name, member.role, member.voter, member.works) for member in health.members), health.tolerates]

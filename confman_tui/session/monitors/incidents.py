@@ -55,11 +55,11 @@ class IncidentTracker:
             facts.longest_election_timeout_s,
             transfers=facts.transfers_leadership,
         )
-        self._strain = ElectionStrain(monitor.metrics)
-        self._stalled = StalledWriteCounter(monitor.recorder.slow)
+        self._overload_explainer = ElectionStrain(monitor.metrics)
+        self._stalled_write_counter = StalledWriteCounter(monitor.recorder.slow)
         self.stalls = StallLog()
         """How long the load's users were blocked, second by second."""
-        self._stalling: dict[float, Election] = {}
+        self._elections_awaiting_stall: dict[float, Election] = {}
         """The elections, by start time, for which it is not yet known how long they blocked clients."""
         self.elections: list[Election] = []
         self._recovery_timer = RecoveryTimer(monitor.recorder.stream)
@@ -103,8 +103,8 @@ class IncidentTracker:
         self._report_elections(self._election_meter.tick(drained.at))
         if self.stalls.idle and not self._monitor.recording_writes:
             self._report_stalls(final=True)
-        self._report_elections(self._strain.pop_newly_explained(drained.at), explained=True)
-        self._report_elections(self._stalled.updated_elections(drained.at), freed=True)
+        self._report_elections(self._overload_explainer.pop_newly_explained(drained.at), explained=True)
+        self._report_elections(self._stalled_write_counter.updated_elections(drained.at), freed=True)
         for recovery in self._recovery_timer.tick(drained.at):
             self._report_recovery(recovery)
 
@@ -115,10 +115,10 @@ class IncidentTracker:
         self._report_stalls(final=False)
 
     def _report_stalls(self, *, final: bool) -> None:
-        for waiting in tuple(self._stalling.values()):
+        for waiting in tuple(self._elections_awaiting_stall.values()):
             election = self.stalls.with_client_stall(waiting, final=final)
             if election is not waiting or final:
-                del self._stalling[election.origin]
+                del self._elections_awaiting_stall[election.origin]
             if election is not waiting:
                 self.elections = [election if other is waiting else other for other in self.elections]
                 self._emit(ElectionMeasured(election, stall_ended=True))
@@ -127,7 +127,7 @@ class IncidentTracker:
         """Note that writers started or stopped, so that throughput before and after is not compared."""
         at = self._clock()
         self._election_meter.load_changed(at)
-        self._stalled.load_ended = True
+        self._stalled_write_counter.load_ended = True
         self.stalls.load_ended()
         self._report_stalls(final=True)
         self._recovery_timer.load_changed(at)
@@ -138,8 +138,8 @@ class IncidentTracker:
     def _report_elections(self, elections: Sequence[Election], *, explained: bool = False, freed: bool = False) -> None:
         for measured in elections:
             known = explained or freed
-            election = self._stalled.with_stalled_writes(
-                measured if known else self._strain.with_strain_evidence(measured)
+            election = self._stalled_write_counter.with_stalled_writes(
+                measured if known else self._overload_explainer.with_strain_evidence(measured)
             )
             if (text := graceful_kill_text(election)) and all(one.origin != election.origin for one in self.elections):
                 self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
@@ -147,7 +147,7 @@ class IncidentTracker:
             if known_stall:
                 election = self.stalls.with_client_stall(election, final=True)
             else:
-                self._stalling[election.origin] = election
+                self._elections_awaiting_stall[election.origin] = election
             self.elections = [other for other in self.elections if other.origin != election.origin]
             self.elections.append(election)
             self._recovery_timer.on_election(election, over=True)

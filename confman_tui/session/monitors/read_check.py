@@ -22,7 +22,7 @@ from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import DRILL_NAME
 
-SLOTS_PER_SECOND = 20
+READ_COUNT_SLOTS_PER_SECOND = 20
 EMIT_INTERVAL_S = 0.5
 STALE_PERIOD_GAP_S = 5.0
 """After this long without a stale read, the next one begins a new period."""
@@ -44,11 +44,11 @@ class ReadCheck:
         self._emit = emit
         self._clock = clock
         self._registers: dict[str, Register] = defaultdict(partial(Register, live=True))
-        self._slots: dict[float, Counter[str]] = defaultdict(Counter)
-        self._oldest: StaleRead | None = None
-        self._first: StaleRead | None = None
-        self._stale_at = float("-inf")
-        self._emitting: asyncio.TimerHandle | None = None
+        self._read_counts_by_time_slot: dict[float, Counter[str]] = defaultdict(Counter)
+        self._stalest_read: StaleRead | None = None
+        self._first_stale_read: StaleRead | None = None
+        self._last_stale_read_at = float("-inf")
+        self._emit_timer: asyncio.TimerHandle | None = None
         self._running, self._run_id = False, ""
         monitor.register_listeners.append(self._on_operation)
 
@@ -56,7 +56,7 @@ class ReadCheck:
         mode = self._settings.check_reads
         self._running = mode != "off" if mode is not None else scenario == DRILL_NAME
         self._registers.clear()
-        self._stale_at = float("-inf")
+        self._last_stale_read_at = float("-inf")
         if self._running:
             self._run_id = secrets.token_hex(4)
             self._monitor.observer.start_registers(self._run_id)
@@ -89,35 +89,40 @@ class ReadCheck:
         self._monitor.recorder.ended(operation)
 
     def _check_read(self, read: Operation) -> None:
-        slot = floor(read.start * SLOTS_PER_SECOND) / SLOTS_PER_SECOND
+        slot = floor(read.start * READ_COUNT_SLOTS_PER_SECOND) / READ_COUNT_SLOTS_PER_SECOND
         stale = None
         if not read.ok:
-            self._slots[slot]["refused"] += 1
+            self._read_counts_by_time_slot[slot]["refused"] += 1
         else:
             stale = self._registers[read.key].check_read(read, self._faults())
-            self._slots[slot]["stale" if stale is not None else "fresh"] += 1
+            self._read_counts_by_time_slot[slot]["stale" if stale is not None else "fresh"] += 1
         if stale is not None:
             self._note_stale(stale)
-        if self._emitting is None:
-            self._emitting = asyncio.get_running_loop().call_later(EMIT_INTERVAL_S, self._emit_now)
+        if self._emit_timer is None:
+            self._emit_timer = asyncio.get_running_loop().call_later(EMIT_INTERVAL_S, self._emit_now)
 
     def _note_stale(self, stale: StaleRead) -> None:
-        if stale.at - self._stale_at > STALE_PERIOD_GAP_S and self._first is None:
-            self._first = stale
-        self._stale_at = max(self._stale_at, stale.at)
-        if ReadGuarantee.FRESH in stale.broke and (self._oldest is None or _age(stale) > _age(self._oldest)):
-            self._oldest = stale
+        if stale.at - self._last_stale_read_at > STALE_PERIOD_GAP_S and self._first_stale_read is None:
+            self._first_stale_read = stale
+        self._last_stale_read_at = max(self._last_stale_read_at, stale.at)
+        if ReadGuarantee.FRESH in stale.broke and (
+            self._stalest_read is None or _age(stale) > _age(self._stalest_read)
+        ):
+            self._stalest_read = stale
 
     def _emit_now(self) -> None:
-        if self._emitting is not None:
-            self._emitting.cancel()
-            self._emitting = None
-        if not self._slots:
+        if self._emit_timer is not None:
+            self._emit_timer.cancel()
+            self._emit_timer = None
+        if not self._read_counts_by_time_slot:
             return
-        counts = tuple((slot, of["fresh"], of["stale"], of["refused"]) for slot, of in sorted(self._slots.items()))
-        event = RegistersRead(counts, self._clock(), self._oldest, self._first)
-        self._slots.clear()
-        self._oldest = self._first = None
+        counts = tuple(
+            (slot, of["fresh"], of["stale"], of["refused"])
+            for slot, of in sorted(self._read_counts_by_time_slot.items())
+        )
+        event = RegistersRead(counts, self._clock(), self._stalest_read, self._first_stale_read)
+        self._read_counts_by_time_slot.clear()
+        self._stalest_read = self._first_stale_read = None
         self._emit(event)
 
 

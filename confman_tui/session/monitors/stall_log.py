@@ -29,14 +29,16 @@ class StallLog:
 
     def __init__(self) -> None:
         self._seconds = deque[_Second](maxlen=_HISTORY_SECONDS)
-        self._bits: dict[int, int] = {}
+        self._bit_index_by_user: dict[int, int] = {}
         self.idle = True
         """Whether no load is running, so that no samples arrive."""
 
     def add(self, sample: SecondSample) -> None:
         """Add the next second's sample, which must still contain its list of stalled users."""
         self.idle = False
-        hit = sum(1 << self._bits.setdefault(user, len(self._bits)) for user in set(sample.stalled))
+        hit = sum(
+            1 << self._bit_index_by_user.setdefault(user, len(self._bit_index_by_user)) for user in set(sample.stalled)
+        )
         settled = sample.users > 0 and not sample.still_stalled  # without users, no worker reported in time
         self._seconds.append(_Second(sample.start, sample.end, sample.client_stall_s or 0.0, hit, settled))
 

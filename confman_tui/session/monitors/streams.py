@@ -23,13 +23,13 @@ from confman_tui.observer.stream_messages import STREAM_PROCESS_MODULE, Finish, 
 from confman_tui.results.timeline.cluster_events import StreamsSampled
 from confman_tui.session.events import Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
-from confman_tui.settings.scenarios import STREAM_PER_USER
+from confman_tui.settings.scenarios import WATCHER_OR_LEASE_PER_USER
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.streams import STREAMS
 from confman_tui.workloads.streams.lease_registry import revoke_registered
 from confman_tui.workloads.streams.leases import MAX_RENEWALS_PER_S, MIN_RENEWALS_PER_TTL
 
-_MIN_FINISH_S = 10.0
+_MIN_FINISH_TIMEOUT_S = 10.0
 """The minimum time allowed for the last watch events and lease renewals, even with a short ``--wait``."""
 _LEASE_REMOVAL_TIMEOUT_S = 2.0
 """How long the removal of leases goes on after a stop, or without progress. The final cleanup tries again."""
@@ -41,7 +41,7 @@ def planned_streams(plan: RunPlan) -> tuple[int, int, int]:
     watchers, leases = workload.watchers, workload.leases
     if not (watchers or leases):
         return 0, 0, 0
-    if name in STREAM_PER_USER and plan.rate is None:
+    if name in WATCHER_OR_LEASE_PER_USER and plan.rate is None:
         watchers, leases = watchers and plan.users, leases and plan.users
     system, title = STREAMS.get(plan.access.system), SYSTEMS[plan.access.system].facts.title
     if system is None:
@@ -66,13 +66,13 @@ class StreamMonitor:
     def __init__(self, plan: RunPlan, monitor: Monitor, client: ClusterClient, emit: Sink, clock: Clock) -> None:
         self._plan, self._monitor, self._client, self._emit, self._clock = plan, monitor, client, emit, clock
         self.watchers, self.leases, self._ttl_s = planned_streams(plan)
-        self._key = f"watched-{secrets.token_hex(4)}"
-        self._child: tuple[ChildProcess, MessagePipe] | None = None
+        self._watched_key = f"watched-{secrets.token_hex(4)}"
+        self._process_and_pipe: tuple[ChildProcess, MessagePipe] | None = None
         self._ready, self._ended = asyncio.Event(), asyncio.Event()
-        self._pending: list[Operation] = []
+        self._unrecorded_operations: list[Operation] = []
         self._members: tuple[str, ...] = ()
         self._error = ""
-        self._last = StreamSample(0.0, 0.0)
+        self._last_sample = StreamSample(0.0, 0.0)
 
     async def start(self, stop: asyncio.Event) -> bool:
         """Open the watches and grant the leases. False if it was stopped. Raises ClusterError."""
@@ -91,7 +91,7 @@ class StreamMonitor:
             pass
         finally:
             if not started:
-                await self._remove(stop)
+                await self._remove_leases_and_watched_key(stop)
         return started
 
     @property
@@ -101,19 +101,19 @@ class StreamMonitor:
 
     async def finish(self, stop: asyncio.Event, wait_s: float) -> None:
         """Wait for the last events and renewals, then remove the leases and the watched key."""
-        if self._child is None:
+        if self._process_and_pipe is None:
             return
         self._record([])
         if self._ended.is_set():
             self._notice(Level.ERROR, f"the process of the {self.name} ended early: {self._why_ended()}")
-        self._child[1].send(Finish())
+        self._process_and_pipe[1].send(Finish())
         with suppress(StoppedError, TimeoutError):
-            async with asyncio.timeout(max(wait_s, _MIN_FINISH_S) + self.leases / MAX_RENEWALS_PER_S):
+            async with asyncio.timeout(max(wait_s, _MIN_FINISH_TIMEOUT_S) + self.leases / MAX_RENEWALS_PER_S):
                 await unless_stopped(self._ended.wait(), stop)
-        await self._remove(stop)
+        await self._remove_leases_and_watched_key(stop)
 
     def close(self) -> None:
-        child, self._child = self._child, None
+        child, self._process_and_pipe = self._process_and_pipe, None
         if child is not None:
             child[1].close()
             child[0].end(0.0)
@@ -129,15 +129,15 @@ class StreamMonitor:
         assert process.stdout is not None
         ends = (process.stdout.fileno(), process.stdin.fileno())
         pipe = MessagePipe(asyncio.get_running_loop(), *ends, StreamReport, self._on_report, self._on_end)
-        self._child, self._members = (process, pipe), self._ready_members()
-        target = (self._members, plan.api_key, plan.access, plan.tls, plan.namespaces[0], self._key)
+        self._process_and_pipe, self._members = (process, pipe), self._ready_members()
+        target = (self._members, plan.api_key, plan.access, plan.tls, plan.namespaces[0], self._watched_key)
         pipe.send(StreamOptions(*target, self.watchers, self.leases, self._ttl_s, self._clock() - time.monotonic()))
-        self._pending = [
+        self._unrecorded_operations = [
             announcement(Kind.WATCH_OPEN, self.watchers, now, every_event=STREAMS[plan.access.system].every_event),
             announcement(Kind.LEASE_GRANT, self.leases, now),
         ]
 
-    async def _remove(self, stop: asyncio.Event) -> None:
+    async def _remove_leases_and_watched_key(self, stop: asyncio.Event) -> None:
         self.close()
         client, namespace = self._client, self._plan.namespaces[0]
         requests = LeaderRequests(
@@ -147,7 +147,7 @@ class StreamMonitor:
             if self.leases:
                 await revoke_registered(client, requests, namespace)
             if self.watchers:
-                await requests.run_on_leader(lambda node: client.delete_entry(node, namespace, self._key))
+                await requests.run_on_leader(lambda node: client.delete_entry(node, namespace, self._watched_key))
         except (ClusterError, StoppedError):
             if self.leases:
                 self._notice(Level.INFO, "not all leases are revoked yet: they go with the cleanup, or expire")
@@ -166,31 +166,31 @@ class StreamMonitor:
             self._ready.set()
         if report.sample is not None:
             self._report_sample(report.sample)
-        if self._child is not None and (members := self._ready_members()) != self._members:
+        if self._process_and_pipe is not None and (members := self._ready_members()) != self._members:
             self._members = members
-            self._child[1].send(UseMembers(members))
+            self._process_and_pipe[1].send(UseMembers(members))
 
     def _record(self, operations: list[Operation]) -> None:
-        self._pending += operations
+        self._unrecorded_operations += operations
         if self._monitor.recording_writes:
-            for operation in self._pending:
+            for operation in self._unrecorded_operations:
                 self._monitor.recorder.ended(operation)
-            self._pending.clear()
+            self._unrecorded_operations.clear()
 
     def _report_sample(self, sample: StreamSample) -> None:
         self._emit(StreamsSampled(sample))
-        if sample.revoked > self._last.revoked:
+        if sample.revoked > self._last_sample.revoked:
             self._notice(Level.ERROR, f"leases revoked despite an acknowledged renewal: {sample.revoked:,} so far")
-        if sample.expired > self._last.expired:
+        if sample.expired > self._last_sample.expired:
             self._notice(Level.WARNING, f"leases expired: {sample.expired:,} so far")
-        self._last = sample
+        self._last_sample = sample
 
     def _on_end(self) -> None:
         self._ended.set()
         self._ready.set()
 
     def _why_ended(self) -> str:
-        return self._error or (self._child[0].exit_text() if self._child else "")
+        return self._error or (self._process_and_pipe[0].exit_text() if self._process_and_pipe else "")
 
     def _notice(self, level: Level, text: str) -> None:
         self._emit(NoticeGiven(level, text, self._clock()))

@@ -30,28 +30,30 @@ class ThresholdWatch:
     ) -> None:
         self.aborted = ""
         """The text of the failed threshold that ended the run; empty if none did."""
-        self._live = LiveThresholds(thresholds) if thresholds else None
+        self._live_thresholds = LiveThresholds(thresholds) if thresholds else None
         self._scenario = scenario
         self._engine = engine
         self._monitor = monitor
         self._emit = emit
         self._clock = clock
-        self._reported: tuple[ThresholdResult, ...] = ()
-        self._began: float | None = None
+        self._last_reported_results: tuple[ThresholdResult, ...] = ()
+        self._warmup_ended_at: float | None = None
 
     def begin(self) -> None:
-        if self._live is not None:
-            self._report(self._live, ())
+        if self._live_thresholds is not None:
+            self._report(self._live_thresholds, ())
 
     def check_second(self, sample: SecondSample, elections: Sequence[Election], *, running: bool) -> None:
         """Check one second's sample. ``running``: whether the run can still be aborted."""
-        live = self._live
+        live = self._live_thresholds
         if live is None or sample.warmup:
             return
-        if self._began is None:
-            self._began = sample.start
-        broken = live.add_sample(sample, self._write_downtimes_s(self._began, sample.end, sample.end), elections)
-        if broken or live.current != self._reported:
+        if self._warmup_ended_at is None:
+            self._warmup_ended_at = sample.start
+        broken = live.add_sample(
+            sample, self._write_downtimes_s(self._warmup_ended_at, sample.end, sample.end), elections
+        )
+        if broken or live.current != self._last_reported_results:
             self._report(live, broken)
         if running and (ends := live.abort()) is not None:
             self.aborted = threshold_failure_text(ends)
@@ -59,11 +61,11 @@ class ThresholdWatch:
             self._engine.stop_run()
 
     def final_results(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
-        return self._live.final(result) if self._live is not None else ()
+        return self._live_thresholds.final(result) if self._live_thresholds is not None else ()
 
     def _write_downtimes_s(self, began: float, ended: float, now: float) -> list[float]:
         return downtime_durations(self._monitor.windows, self._monitor.open_window, began, ended, now)
 
     def _report(self, live: LiveThresholds, broken: tuple[ThresholdResult, ...]) -> None:
-        self._reported = live.current
-        self._emit(ThresholdsChanged(self._scenario, self._clock(), self._reported, broken))
+        self._last_reported_results = live.current
+        self._emit(ThresholdsChanged(self._scenario, self._clock(), self._last_reported_results, broken))

@@ -53,12 +53,12 @@ class Activities:
         self.crash: BaseException | None = None
         self._session = session
         self._sink = sink
-        self._latest: Activity | None = None
+        self._latest_activity: Activity | None = None
         self._task: asyncio.Task[object] | None = None
         self._queued_scenarios: tuple[str, ...] = ()
         self._replacement: Activity | None = None
         """The activity that begins once the present one, which was stopped for it, has ended."""
-        self._faults: set[asyncio.Task[None]] = set()
+        self._fault_tasks: set[asyncio.Task[None]] = set()
 
     @property
     def busy(self) -> bool:
@@ -66,10 +66,10 @@ class Activities:
 
     def begin(self, activity: Activity) -> None:
         if self.busy:
-            assert self._latest is not None
-            self._notice(f"{self._latest.name} is still in progress: stop it first", Level.WARNING)
+            assert self._latest_activity is not None
+            self._notice(f"{self._latest_activity.name} is still in progress: stop it first", Level.WARNING)
             return
-        self._latest = activity
+        self._latest_activity = activity
         self._task = asyncio.create_task(activity.work(self._session), name=activity.name)
         self._task.add_done_callback(self._on_end)
 
@@ -78,9 +78,13 @@ class Activities:
         if not self.busy:
             self.begin(_scenarios_activity(names))
             return
-        assert self._latest is not None
+        assert self._latest_activity is not None
         self._queued_scenarios += tuple(name for name in names if name not in self._queued_scenarios)
-        self._sink(RunDeferred(self._queued_scenarios, now(), "" if self._latest.preparing else self._latest.name))
+        self._sink(
+            RunDeferred(
+                self._queued_scenarios, now(), "" if self._latest_activity.preparing else self._latest_activity.name
+            )
+        )
 
     def begin_instead_of_opening(self, activity: Activity) -> None:
         """Start an activity, first stopping the search for a cluster if one is in progress."""
@@ -101,8 +105,10 @@ class Activities:
         if not self._queued_scenarios:
             return
         if task.cancelled() or error is not None:
-            assert self._latest is not None
-            self._drop_queued("the data is not seeded" if self._latest.preparing else f"{self._latest.name} failed")
+            assert self._latest_activity is not None
+            self._drop_queued(
+                "the data is not seeded" if self._latest_activity.preparing else f"{self._latest_activity.name} failed"
+            )
         else:
             waiting, self._queued_scenarios = self._queued_scenarios, ()
             self.begin(_scenarios_activity(waiting))
@@ -112,8 +118,8 @@ class Activities:
         if not self.busy:
             self._notice("there is nothing to stop")
             return
-        assert self._latest is not None
-        if not (self._queued_scenarios and self._latest.preparing):
+        assert self._latest_activity is not None
+        if not (self._queued_scenarios and self._latest_activity.preparing):
             self._session.stop()
         if self._queued_scenarios:
             self._drop_queued("stopped")
@@ -125,8 +131,8 @@ class Activities:
     def confirm_seeding(self, volume: Volume) -> None:
         """Accept this amount of data to seed, and restart the activity that was refused because of it."""
         self._session.confirmed_bytes = volume.size
-        if self._latest is not None:
-            self.begin(self._latest)
+        if self._latest_activity is not None:
+            self.begin(self._latest_activity)
 
     async def end(self, within_s: float) -> None:
         """End the session's work, and wait up to ``within_s`` seconds for the present activity."""
@@ -149,8 +155,8 @@ class Activities:
     def cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool, peer: str = "") -> None:
         """Inject a fault in a separate task, since fast polling has to start first."""
         task = asyncio.create_task(self._cause_fault(kind, node, keep_quorum, peer), name=f"{kind} {node}")
-        self._faults.add(task)
-        task.add_done_callback(self._faults.discard)
+        self._fault_tasks.add(task)
+        task.add_done_callback(self._fault_tasks.discard)
 
     async def _cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool, peer: str) -> None:
         try:
@@ -173,7 +179,11 @@ class Activities:
                 self._sink(PhaseChanged(Phase.OFFLINE, now(), str(error)))
                 return
             # A failed preparation can be requested again, and wrong usage was reported: neither affects the exit code.
-            missed = self._latest is not None and not self._latest.preparing and error.exit_code != EXIT_USAGE
+            missed = (
+                self._latest_activity is not None
+                and not self._latest_activity.preparing
+                and error.exit_code != EXIT_USAGE
+            )
             self._notice(str(error), Level.ERROR, error.exit_code if missed else 0)
         else:
             self._report_defect(error)

@@ -35,11 +35,11 @@ from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.data.space import stored_bytes
 
 MAX_TRIALS, MAX_ELECTIONS = 40, 3
-QUOTA_SHARE = 0.5
+MAX_FREE_QUOTA_SHARE = 0.5
 """Of the space that is free at the start, the search uses at most this share."""
 MIN_WARMUP_S = 1.0
 """The shortest warm-up of a trial, during which connections are opened."""
-IN_FLIGHT_S = 0.25
+MIN_SUSTAINABLE_LATENCY_S = 0.25
 """A trial gets enough users to keep up its rate at this latency, or at four times the latency threshold if higher."""
 DRAIN_REQUESTS, DRAIN_INTERVAL_S = 3, 0.05
 
@@ -72,18 +72,22 @@ class _Search:
         self._objective = objective
         self._step_s = step_s
         self._max_rate = int(max_rate or session.settings.max_rate or MAX_RATE)
-        self._start = min(ceil(session.settings.rate or START_RATE), self._max_rate)
+        self._start_rate = min(ceil(session.settings.rate or START_RATE), self._max_rate)
         self._quota_left_to_others_bytes = 0.0
         self._idle_latency_s = inf
 
     async def prepare(self) -> None:
         session = self._session
-        first, last = (plan_for(session, self._scenario, self._step(rate)) for rate in (self._start, self._max_rate))
-        await preflight(session, [replace(first, users=last.users)] * ceil(2 / QUOTA_SHARE), scheduled=False)
+        first, last = (
+            plan_for(session, self._scenario, self._trial_step(rate)) for rate in (self._start_rate, self._max_rate)
+        )
+        await preflight(session, [replace(first, users=last.users)] * ceil(2 / MAX_FREE_QUOTA_SHARE), scheduled=False)
         await session.seed_if_needed()
         if not session.stopping():
-            self._quota_left_to_others_bytes = (1 - QUOTA_SHARE) * ((await session.cluster.dataset.space()).left or 0)
-            self._idle_latency_s = median(await self._single_requests())
+            self._quota_left_to_others_bytes = (1 - MAX_FREE_QUOTA_SHARE) * (
+                (await session.cluster.dataset.space()).left or 0
+            )
+            self._idle_latency_s = median(await self._measure_single_latencies())
 
     async def run(self, number: int) -> bool:
         """Run one whole search; returns whether another may follow."""
@@ -92,7 +96,7 @@ class _Search:
         found = Capacity(self._objective.text, unit)
         tier = session.cluster.dataset.tier.name
         series = RunSeries(SeriesKind.CAPACITY, (scenario.name,), tier, self._step_s, (), (), capacity=found)
-        manifest = manifest_fields_of_plan(plan_for(session, scenario, self._step(self._start)), 0)
+        manifest = manifest_fields_of_plan(plan_for(session, scenario, self._trial_step(self._start_rate)), 0)
         manifest |= {"users": session.settings.users, "rate": None, "entries_before": None, "duration_s": None}
         manifest |= {"objective": found.objective, "repeat": number, "repeats": session.settings.repeat}
         with SeriesSaver(session, series, manifest) as saver:
@@ -126,7 +130,7 @@ class _Search:
             if not await self._drain():
                 return f"the cluster did not drain within {session.settings.wait_s:g} s"
             term = session.cluster.monitor.view.term
-            result = await run_scenario(session, self._scenario, self._step(rate, len(found.trials) + 1))
+            result = await run_scenario(session, self._scenario, self._trial_step(rate, len(found.trials) + 1))
             if result is None:
                 raise StoppedError
             points = (*series.points, SeriesPoint(rate, (result,)))
@@ -144,11 +148,11 @@ class _Search:
 
     async def _next_rate(self, found: Capacity) -> tuple[int | None, str]:
         """Return the next rate, or None and the limit that prevents a higher rate."""
-        affordable = await self._affordable_rate()
+        affordable = await self._max_rate_within_quota()
         # a new rate needs room for its confirmation, and must be worth the space
         ceiling = affordable / 2 if affordable / 2 > (found.rps or 0) * RESOLUTION else 0
-        wanted = next_rate(found, self._start, self._max_rate)
-        rate = next_rate(found, self._start, int(min(self._max_rate, ceiling)))
+        wanted = next_rate(found, self._start_rate, self._max_rate)
+        rate = next_rate(found, self._start_rate, int(min(self._max_rate, ceiling)))
         if wanted is None:
             return None, "--max-rate allows no more" if found.failing is None else ""
         if rate is None or rate > affordable:
@@ -157,8 +161,8 @@ class _Search:
             return None, f"results still varied after {MAX_TRIALS} trials: try a longer --step"
         return rate, ""
 
-    async def _affordable_rate(self) -> float:
-        dataset, plan = self._session.cluster.dataset, plan_for(self._session, self._scenario, self._step(1))
+    async def _max_rate_within_quota(self) -> float:
+        dataset, plan = self._session.cluster.dataset, plan_for(self._session, self._scenario, self._trial_step(1))
         left = (await dataset.space()).left if plan.write_share else None
         if left is None:
             return inf
@@ -166,7 +170,7 @@ class _Search:
         room -= stored_bytes(plan.workload.seeded_keys, plan.value_bytes)
         return room / max(1, stored_bytes(planned_writes(plan), plan.value_bytes))
 
-    def _step(self, rate: int, number: int = 1) -> SeriesStep:
+    def _trial_step(self, rate: int, number: int = 1) -> SeriesStep:
         settings, scenario = self._session.settings, self._scenario
         step = SeriesStep(
             f"trial {number}",
@@ -177,7 +181,7 @@ class _Search:
             warmup_s=max(settings.warmup_s, MIN_WARMUP_S),
             objective=self._objective.thresholds,
         )
-        needed = max(scenario.users, ceil(rate * max(IN_FLIGHT_S, 4 * self._objective.latency_s)) + 1)
+        needed = max(scenario.users, ceil(rate * max(MIN_SUSTAINABLE_LATENCY_S, 4 * self._objective.latency_s)) + 1)
         return replace(step, users=settings.users or min(needed, plan_for(self._session, scenario, step).users))
 
     async def reset_data(self) -> None:
@@ -191,14 +195,14 @@ class _Search:
         if self._scenario.write_share > 0:
             await self.reset_data()
         deadline = session.clock() + session.settings.wait_s
-        while max(await self._single_requests()) > 3 * self._idle_latency_s + self._objective.latency_s / 2:
+        while max(await self._measure_single_latencies()) > 3 * self._idle_latency_s + self._objective.latency_s / 2:
             if session.stopping():
                 raise StoppedError
             if session.clock() > deadline:
                 return False
         return True
 
-    async def _single_requests(self) -> list[float]:
+    async def _measure_single_latencies(self) -> list[float]:
         """Return the latencies of a few sequential requests, in seconds; infinite if one failed or was stopped."""
         session, latencies = self._session, list[float]()
         cluster, dataset = session.cluster, session.cluster.dataset

@@ -34,14 +34,14 @@ from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import announce_run, as_current_run, new_run, plan_for
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.settings.fault_kinds import ROLLING_RESTART, drill_kind
+from confman_tui.settings.fault_kinds import ROLLING_RESTART, fault_kind_of_drill
 from confman_tui.settings.scenarios import DRILL_NAME
 
 NODES_UP_TIMEOUT_S = 5.0
-STALL_REPORTED_S = 3.0
+STALL_REPORT_WAIT_S = 3.0
 """How long to wait beyond the request timeout to learn how long clients were blocked: enough for one retry, and for the
 one-second sample that reports it."""
-LOAD_SETTLES_S = 0.5
+LOAD_STARTUP_S = 0.5
 """How long it takes until all users have started and their writes are observed."""
 
 
@@ -95,7 +95,7 @@ async def _prepare(session: Session) -> ScenarioRun | None:
 async def _plan(session: Session) -> DrillPlan:
     """Plan the drill, and refuse an impossible or unsafe one before the first write. Raises as `run_drill` does."""
     settings, monitor, injector = session.settings, session.cluster.monitor, session.cluster.incidents.injector
-    plan = DrillPlan(settings.rounds, drill_kind(settings.fault), settings.max_unavailable_s)
+    plan = DrillPlan(settings.rounds, fault_kind_of_drill(settings.fault), settings.max_unavailable_s)
     if why := injector.means.why_drill_unsupported(settings.fault):
         raise UsageError(f"--fault {settings.fault}: {why}")
     with contextlib.suppress(StoppedError):
@@ -183,7 +183,7 @@ class LoadedCluster:
 
     async def stall_since(self, began: float, *, wait: bool) -> ClientStall | None:
         stalls, ended = self._incidents.stalls, self.now()
-        deadline = ended + self._run.plan.request_timeout_s + STALL_REPORTED_S
+        deadline = ended + self._run.plan.request_timeout_s + STALL_REPORT_WAIT_S
         while wait and not (stalls.settled_after(ended) or self.stopping) and self.now() < deadline:
             await self.sleep(0.05)
         return stalls.between(began, ended)
@@ -208,7 +208,7 @@ async def _drill_under_load(cluster: LoadedCluster, plan: DrillPlan, stop: async
     try:
         # Only a state under load can be steady; the probe's regular writes before that must not count.
         with contextlib.suppress(TimeoutError):
-            await asyncio.wait_for(stop.wait(), plan.steady_s + LOAD_SETTLES_S)
+            await asyncio.wait_for(stop.wait(), plan.steady_s + LOAD_STARTUP_S)
         return await run_rounds(cluster, plan)
     finally:
         with contextlib.suppress(ClusterError):

@@ -26,23 +26,23 @@ from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTra
 from confman_tui.session.running.drill_rules import (
     WRITES_LAG_S,
     DrillPlan,
+    downtime_limit_finding,
     drill_verdict,
-    limit_finding,
+    is_downtime_too_uncertain,
     nodes_down,
-    too_uncertain,
     why_not_steady,
 )
 from confman_tui.settings.fault_kinds import PARTIAL, UNDONE_BY
 from confman_tui.settings.scenarios import DRILL_NAME
 
 _CHECK_EVERY_S = 0.05
-LEADER_SURVIVES_S = 10.0
+IMPAIRED_LINK_ELECTION_WAIT_S = 10.0
 """After a fault that only impairs network links, no election is expected once the leader has lasted this long."""
 RECOVERY_COST_WAIT_S = 10.0
 """The minimum time to wait, after a node has recovered, for the measurement of the effect on clients."""
-DOWN_S = 2.0
+ROLLING_RESTART_DOWN_S = 2.0
 """How long a rolling restart leaves a member down, to see that the others accept writes without it."""
-_BEFORE_S, _AFTER_S, _GRAPH_S = 2.0, 2.0, 30.0
+_GRAPH_BEFORE_FAULT_S, _GRAPH_AFTER_RECOVERY_S, _MAX_GRAPH_S = 2.0, 2.0, 30.0
 
 
 class DrillHost(Protocol):
@@ -94,7 +94,7 @@ async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
     verdict, reasons = drill_verdict(
         drill.done, verification, plan, drill.lost_node_text, drill.unrecovered, host.stopping, faults
     )
-    limit = limit_finding(drill.done, plan, drill.unrecovered)
+    limit = downtime_limit_finding(drill.done, plan, drill.unrecovered)
     return DrillEnded(tuple(drill.done), verification, verdict, tuple(reasons), findings=(limit,) if limit else ())
 
 
@@ -113,7 +113,7 @@ class _Rounds:
         self._host = host
         self._log = host.tracker.log
         self._plan = plan
-        self._counted_until: float | None = None
+        self._downtime_counted_until: float | None = None
         """The end of the last write downtime that a round of the rolling restart has counted."""
 
     async def run(self, number: int) -> DrillRound:
@@ -183,16 +183,21 @@ class _Rounds:
         def resumed() -> bool:
             if plan.members:
                 down_since = max(cycle.observed.at, cycle.finished_at or host.now())
-                return host.current_election() is None and (host.writes.last_processed_ack or 0.0) > down_since + DOWN_S
+                return (
+                    host.current_election() is None
+                    and (host.writes.last_processed_ack or 0.0) > down_since + ROLLING_RESTART_DOWN_S
+                )
             return election_has("first_write_s")
 
         # The leader may be kept, which is not a failure.
         if plan.kind in PARTIAL and not await self._wait(
-            lambda: resumed() or host.current_election() is not None, LEADER_SURVIVES_S
+            lambda: resumed() or host.current_election() is not None, IMPAIRED_LINK_ELECTION_WAIT_S
         ):
             return False
         if not await self._wait(lambda: resumed() or cycle.leaderless_s is not None, plan.recovery_limit_s):
-            self.unrecovered += not host.stopping and (host.writes.last_ack or 0.0) < host.now() - DOWN_S
+            self.unrecovered += (
+                not host.stopping and (host.writes.last_ack or 0.0) < host.now() - ROLLING_RESTART_DOWN_S
+            )
             return False
         if cycle.leaderless_s is not None:
             return False
@@ -238,12 +243,13 @@ class _Rounds:
         if election is not None and election.fault != cycle.fault:
             election = None
         reason = self._why_inconclusive(cycle, election, resumed)
-        origin, until = fault.at, DOWN_S
+        origin, until = fault.at, ROLLING_RESTART_DOWN_S
         if election is not None:
             origin, until = election.origin, max(election.first_write_s or 0.0, election.recover90_s or 0.0)
-        end = min(origin + min(until + _AFTER_S, _GRAPH_S), host.now() - WRITES_LAG_S)
+        end = min(origin + min(until + _GRAPH_AFTER_RECOVERY_S, _MAX_GRAPH_S), host.now() - WRITES_LAG_S)
         graph = tuple(
-            (round(at - origin, 3), n) for at, n in host.writes.history.counts_per_bin(origin - _BEFORE_S, end)
+            (round(at - origin, 3), n)
+            for at, n in host.writes.history.counts_per_bin(origin - _GRAPH_BEFORE_FAULT_S, end)
         )
         result = DrillRound(number, self._plan.rounds, fault, not reason, reason, election, graph, back=back)
         result = replace(result, began=cycle.fault.at, ended=host.now(), was_leader=cycle.was_leader)
@@ -255,9 +261,9 @@ class _Rounds:
             result = replace(result, return_s=return_s, votes_s=votes_s)
         if self._plan.members and resumed:
             # An outage between two rounds counts for the later one, so that the total misses none.
-            since = self._counted_until or cycle.fault.at
+            since = self._downtime_counted_until or cycle.fault.at
             windows = [window for window in host.writes.windows if (window.end or 0.0) > since]
-            self._counted_until = max([since, *(window.end or 0.0 for window in windows)])
+            self._downtime_counted_until = max([since, *(window.end or 0.0 for window in windows)])
             downtime_s = sum((window.seconds or 0.0 for window in windows), 0.0)
             result = replace(result, downtime=(downtime_s, sum((one.uncertainty_s for one in windows), 0.0)))
         return result
@@ -265,7 +271,7 @@ class _Rounds:
     def _why_inconclusive(self, cycle: FaultCycle, election: Election | None, resumed: bool) -> str:
         plan = self._plan
         if resumed:
-            if election is None or not too_uncertain(election):
+            if election is None or not is_downtime_too_uncertain(election):
                 return ""
             return f"too few writes to measure: the downtime is known only to ± {election.write_uncertainty_s:.1f} s"
         if cycle.leaderless_s is not None:
@@ -275,7 +281,7 @@ class _Rounds:
         if cycle.effect_at is None:
             return no_effect_text(cycle)
         if election is None and plan.kind in PARTIAL:
-            return f"no election within {LEADER_SURVIVES_S:g} s: the leader was kept despite impaired links"
+            return f"no election within {IMPAIRED_LINK_ELECTION_WAIT_S:g} s: the leader was kept despite impaired links"
         missing = "election was seen" if election is None and cycle.was_leader else "write was acknowledged"
         return f"no {missing} within {plan.recovery_limit_s:g} s of the fault"
 

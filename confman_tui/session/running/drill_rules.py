@@ -16,13 +16,13 @@ from confman_tui.faults.report import NOT_BACK
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.statistics.drill_rounds import downtimes, drill_metric_texts
-from confman_tui.results.verdict import NO_ROUND, durability_reasons
+from confman_tui.results.verdict import NO_ROUND_CHECKED, durability_reasons
 from confman_tui.session.events import DrillRound
 from confman_tui.settings.scenarios import DRILL_NAME
 
 MIN_WRITES_PER_S = 5.0
 """A round needs this rate of acknowledged writes to count."""
-STEADY_SHARE = 0.4
+MAX_STEADY_RATE_DEVIATION = 0.4
 """The rate of writes is steady if no second before the fault differs from the mean by more than this share."""
 MAX_UNCERTAINTY_S = 1.0
 """A round is inconclusive if its shortest and longest possible write downtime differ by more than this."""
@@ -79,13 +79,15 @@ def why_not_steady(view: ClusterView, writes: WriteStream, plan: DrillPlan, now:
     if mean < MIN_WRITES_PER_S:
         return f"too few writes: {mean:.1f} acknowledged per second, at least {MIN_WRITES_PER_S:g} are needed"
     # A rolling restart does not compare throughput, so it only needs writes to flow.
-    steady = mean * (1 - STEADY_SHARE) <= min(rates) and max(rates) <= mean * (1 + STEADY_SHARE)
+    steady = mean * (1 - MAX_STEADY_RATE_DEVIATION) <= min(rates) and max(rates) <= mean * (
+        1 + MAX_STEADY_RATE_DEVIATION
+    )
     if not (min(rates) > 0 if plan.members else steady):
         return f"the rate of writes is unsteady: {min(rates)} to {max(rates)} per second"
     return ""
 
 
-def too_uncertain(election: Election) -> bool:
+def is_downtime_too_uncertain(election: Election) -> bool:
     allowed = max(ALWAYS_ALLOWED_UNCERTAINTY_S, MAX_UNCERTAINTY_SHARE * (election.without_writes_s or 0.0))
     return 2 * election.write_uncertainty_s > min(MAX_UNCERTAINTY_S, allowed)
 
@@ -102,7 +104,7 @@ def drill_verdict(
     """Return the verdict as one sentence, and its reasons (none if the drill passed). ``gone`` describes a node that
     failed by itself and stayed down; ``unrecovered`` counts the rounds in which writes did not resume."""
     progress, *parts = drill_metric_texts(rounds)
-    limit, unchecked = limit_finding(rounds, plan, unrecovered), sum(not round_.judged for round_ in rounds)
+    limit, unchecked = downtime_limit_finding(rounds, plan, unrecovered), sum(not round_.judged for round_ in rounds)
     reasons = [finding.reason for finding in (faults, limit) if finding is not None and finding.reason is not None]
     if gone is not None:
         reasons.insert(0, ExitReason(EXIT_UNAVAILABLE, gone, NOT_BACK))
@@ -111,7 +113,7 @@ def drill_verdict(
     parts += [reason.text for reason in reasons]
     if unchecked == len(rounds):
         reasons.append(
-            ExitReason(EXIT_INCONCLUSIVE if stopped else EXIT_NO_SUCCESS, "no round could be checked", NO_ROUND)
+            ExitReason(EXIT_INCONCLUSIVE if stopped else EXIT_NO_SUCCESS, "no round could be checked", NO_ROUND_CHECKED)
         )
     elif unchecked and not stopped:
         text = f"{unchecked} of {len(rounds)} rounds could not be checked"
@@ -124,7 +126,7 @@ def drill_verdict(
     return sentence, [replace(reason, text=f"{DRILL_NAME}: {reason.text}") for reason in reasons]
 
 
-def limit_finding(rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered: int) -> Finding | None:
+def downtime_limit_finding(rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered: int) -> Finding | None:
     """Check that writes resumed within ``--max-unavailable`` (inconclusive rounds fail); None if nothing to report."""
     limit, gaps, brief = plan.max_unavailable_s, downtimes(rounds), "unavailable too long"
     of_all = f"of {len(rounds)} rounds"

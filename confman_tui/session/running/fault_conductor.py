@@ -31,7 +31,7 @@ from confman_tui.settings.fault_schedule import ALL, FOLLOWER, LEADER, MAJORITY,
 FAST_POLLING_LEAD_S = 1.0
 """Fast polling starts this many seconds before a fault, so that the fault itself is not delayed."""
 _CHECK_EVERY_S = 0.02
-_GRACE_S = 2.0
+_MISSING_NODE_WAIT_S = 2.0
 """How long a step waits for a node that is unresponsive without an injected fault: a poll may time out by chance."""
 
 
@@ -150,7 +150,7 @@ class FaultConductor:
             if risk := self._unintended_quorum_risk(step, kind, node):
                 self._halted = True
                 self._report_missed(kind, node, step, step.at_s, risk)
-            elif self._request(kind, node, step, step.at_s):
+            elif self._request_fault_or_undo(kind, node, step, step.at_s):
                 self._active.append(
                     _ActiveFault(self._log.cycles[-1], step, inf if step.for_s is None else step.ends_s)
                 )
@@ -173,7 +173,9 @@ class FaultConductor:
             return "a node is still recovering from an earlier fault"
         if nodes[0] in recovering and (nodes[0] not in view.responding or self._log.awaiting_undo(nodes[0])):
             return f"{nodes[0]} is still recovering from an earlier fault"
-        return self._unintended_quorum_risk(step, kind, nodes[0]) if recovering or waited_s < _GRACE_S else ""
+        return (
+            self._unintended_quorum_risk(step, kind, nodes[0]) if recovering or waited_s < _MISSING_NODE_WAIT_S else ""
+        )
 
     def _unintended_quorum_risk(self, step: FaultStep, kind: FaultKind, node: str) -> str:
         """Return why the fault would cost the quorum although the schedule does not ask for that; else ""."""
@@ -191,7 +193,7 @@ class FaultConductor:
         planned_left = len(membership.voters) - membership.votes({*overlapping, node})
         return step.target == MAJORITY or (bool(overlapping) and planned_left < membership.quorum)
 
-    def _request(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float) -> bool:
+    def _request_fault_or_undo(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float) -> bool:
         amount = step.amount if kind is step.kind else None
         peer = peer_of_step(self._log, step) if kind is step.kind else ""
         keep_quorum = not self._intends_quorum_loss(step, node)
@@ -223,7 +225,9 @@ class FaultConductor:
         for active in tuple(self._active):
             if active.undo_at <= self._now():
                 self._active.remove(active)
-                self._request(UNDONE_BY[active.cycle.fault.kind], active.cycle.node, active.step, active.planned_end_s)
+                self._request_fault_or_undo(
+                    UNDONE_BY[active.cycle.fault.kind], active.cycle.node, active.step, active.planned_end_s
+                )
 
 
 def _missing_target_text(step: FaultStep) -> str:

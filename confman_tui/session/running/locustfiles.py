@@ -16,7 +16,7 @@ from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import DRILL_NAME, Routing
 
-PROBE_S = 0.5
+LOCUSTFILE_PROBE_INTERVAL_S = 0.5
 """Seconds between the probe writes that detect write downtime. More would reduce the locustfile's throughput."""
 
 
@@ -55,4 +55,4 @@ def probe_interval_s(plan: RunPlan) -> float:
     """Return the probe's interval during a run; 0 if the run's own writes are recorded and show any downtime."""
     if not plan.workload.locustfile:
         return 0.0
-    return FAST_PROBE_S if plan.scenario == DRILL_NAME else PROBE_S
+    return FAST_PROBE_S if plan.scenario == DRILL_NAME else LOCUSTFILE_PROBE_INTERVAL_S

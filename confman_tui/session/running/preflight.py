@@ -27,7 +27,7 @@ from confman_tui.workloads.data.value_limit import check_value_size
 from confman_tui.workloads.streams.calls import stream_connections
 from confman_tui.workloads.support import check_workload
 
-_STALLING = frozenset((FaultKind.PAUSE, *LINK_FAULTS))
+_FAULTS_THAT_HANG_REQUESTS = frozenset((FaultKind.PAUSE, *LINK_FAULTS))
 
 
 async def preflight(
@@ -52,7 +52,7 @@ async def preflight(
         schedules.append(schedule)
         faults = [fault, *(step.kind for step in schedule)]
         if (limit := cluster.connection_limit) is not None:
-            stalls = not _STALLING.isdisjoint(faults)
+            stalls = not _FAULTS_THAT_HANG_REQUESTS.isdisjoint(faults)
             warnings[limit.check(plan, len(cluster.monitor.view.ready), stalls=stalls, stream_connections=beside)] = (
                 None
             )

@@ -15,7 +15,7 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.previous_run import PreviousRun
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.thresholds.selection import configured_thresholds, for_run
+from confman_tui.results.thresholds.selection import configured_thresholds, thresholds_for_run
 from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted
 from confman_tui.session.running.canary import write_canaries
 from confman_tui.session.running.conclusion import conclude
@@ -206,14 +206,14 @@ async def new_run(
     must check. Raises UsageError if the writes would exceed the quota."""
     refuse_unsupported(plan, session.settings)
     await session.wait_for_workers()
-    plan = await with_locustfile_loaded(session, await _with_own_keys(session, plan))
+    plan = await with_locustfile_loaded(session, await _with_workload_keys_seeded(session, plan))
     if plan.workload.locustfile:  # on a small machine, its import can delay the polls
         await session.cluster.monitor.wait_for_normal_polling(NORMAL_POLLING_TIMEOUT_S, session.stopping)
     await session.cluster.generator_monitor.prepare_run()
     entries_before = await session.cluster.count_entries() or 0  # None after a stop: the run will not begin
     space = await session.cluster.dataset.space() if plan.write_share else Space()
     space.check(plan.scenario, planned_writes(plan), plan.value_bytes)
-    thresholds = for_run(
+    thresholds = thresholds_for_run(
         configured_thresholds(session.settings), plan.scenario, plan.users, plan.workload, session.chosen_workloads
     )
     return ScenarioRun(
@@ -232,7 +232,7 @@ async def new_run(
     )
 
 
-async def _with_own_keys(session: Session, plan: RunPlan) -> RunPlan:
+async def _with_workload_keys_seeded(session: Session, plan: RunPlan) -> RunPlan:
     """Replace the keys of the previous workload with those of this one, if it has any."""
     cluster, workload = session.cluster, plan.workload
     if workload.keys:

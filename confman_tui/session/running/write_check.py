@@ -15,13 +15,13 @@ from confman_tui.clients.stopping import unless_stopped
 from confman_tui.cluster.caught_up import CatchUpTracker, LaggingNode, nodes_to_wait_for
 from confman_tui.cluster.states import ClusterView
 from confman_tui.history.write_verdict import UnreadNode, Verification
-from confman_tui.results.task_errors import UNVERIFIED
+from confman_tui.results.task_errors import UNVERIFIED_WRITES_NOTE
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import Progress
 from confman_tui.session.events import Phase, VerificationEnded
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.settings.fault_kinds import ALL_FAULTS, CUT_OFF, REMOVES_NODE
+from confman_tui.settings.fault_kinds import ALL_FAULTS, ISOLATING_FAULTS, REMOVES_NODE
 
 
 async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) -> Verification:
@@ -61,7 +61,7 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
         note = f"not read from {', '.join(skipped)} (no endpoint, or a learner)"
         verification = replace(verification, note="; ".join(filter(None, (verification.note, note))))
     if run.plan.workload.locustfile and verification.checked:
-        verification = replace(verification, note="; ".join(filter(None, (verification.note, UNVERIFIED))))
+        verification = replace(verification, note="; ".join(filter(None, (verification.note, UNVERIFIED_WRITES_NOTE))))
     if verification.checked and cluster.system.facts.is_plugin:
         note = "followers may have served the leader's copy"
         verification = replace(verification, note="; ".join(filter(None, (verification.note, note))))
@@ -103,13 +103,13 @@ class _CatchUpStatus:
         self._wait_s = wait_s
         self._run_began = run_began
         self._catch_up = CatchUpTracker()
-        self._begun = cluster.monitor.view.at
-        self._behind: tuple[LaggingNode, ...] = ()
+        self._check_began_at = cluster.monitor.view.at
+        self._lagging_nodes: tuple[LaggingNode, ...] = ()
 
     def update(self, view: ClusterView) -> tuple[LaggingNode, ...]:
-        self._behind = self._catch_up.behind(view, self._fault_undone_at_by_node())
+        self._lagging_nodes = self._catch_up.behind(view, self._fault_undone_at_by_node())
         return nodes_to_wait_for(
-            self._behind, view.membership, self._faulted_nodes(view), view.at, self._wait_s, self._run_began
+            self._lagging_nodes, view.membership, self._faulted_nodes(view), view.at, self._wait_s, self._run_began
         )
 
     def _fault_undone_at_by_node(self) -> dict[str, float]:
@@ -122,7 +122,7 @@ class _CatchUpStatus:
         return {node for node in from_leader if node != view.leader} | {
             one.node
             for one in active
-            if one.kind in CUT_OFF or (one.kind in REMOVES_NODE and one.node not in view.responding)
+            if one.kind in ISOLATING_FAULTS or (one.kind in REMOVES_NODE and one.node not in view.responding)
         }
 
     def unreadable(self) -> tuple[UnreadNode, ...]:
@@ -130,16 +130,16 @@ class _CatchUpStatus:
         view = self._monitor.view
         hurt = self._faulted_nodes(view)
         return tuple(
-            UnreadNode(one.node, one.describe(view.at, self._begun))
-            for one in self._behind
+            UnreadNode(one.node, one.describe(view.at, self._check_began_at))
+            for one in self._lagging_nodes
             if one.node in hurt or not one.responds
         )
 
     def why_behind(self, node: str) -> str:
         view = self._monitor.view
         self.update(view)
-        behind = next((one for one in self._behind if one.node == node), None)
-        return behind.describe(view.at, self._begun) if behind is not None else ""
+        behind = next((one for one in self._lagging_nodes if one.node == node), None)
+        return behind.describe(view.at, self._check_began_at) if behind is not None else ""
 
     def worth_waiting(self, node: str) -> bool:
         return any(one.node == node for one in self.update(self._monitor.view))

@@ -30,42 +30,42 @@ class LateCheck:
         """``amend`` is called at shutdown, when the results are complete. ``leaving`` is set when the user quits."""
         self._cluster = cluster
         self._emit = emit
-        self._amend = amend
-        self._leaving = leaving
+        self._add_phantoms_to_results = amend
+        self._user_quit = leaving
         self._clock = clock
-        self._writes = RefusedWrites()
+        self._rejected_writes = RefusedWrites()
         self._runs: dict[str, ScenarioRun] = {}
-        self._found: dict[str, list[BrokenKey]] = {}
+        self._phantoms_by_run: dict[str, list[BrokenKey]] = {}
 
     async def add_run(self, run: ScenarioRun, log: OperationLog, phantoms: set[str]) -> None:
         """Remember the rejected writes of a run that was just verified. ``phantoms``: the keys already found."""
-        await self._writes.add_run(run.stem, log, run.plan.payload_bytes, run.entries_before, phantoms)
-        if len(self._writes):
+        await self._rejected_writes.add_run(run.stem, log, run.plan.payload_bytes, run.entries_before, phantoms)
+        if len(self._rejected_writes):
             self._runs[run.stem] = run
 
     async def before_removal(self) -> None:
         """Read the remaining rejected writes now, because the runs' data is about to be removed."""
-        if self._writes.unread:
+        if self._rejected_writes.unread:
             await self._read()
 
     async def at_end(self, late_s: float) -> None:
         """Read all rejected writes for the last time, no earlier than ``late_s`` after the last rejection."""
-        if not len(self._writes):
+        if not len(self._rejected_writes):
             return
-        if (wait_s := self._writes.last_ended + late_s - self._clock()) > 0 and not self._leaving.is_set():
+        if (wait_s := self._rejected_writes.last_ended + late_s - self._clock()) > 0 and not self._user_quit.is_set():
             self._report_phase(f"waiting {wait_s:.0f} s for late effects of rejected writes")
             with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(self._leaving.wait(), wait_s)
-        count = len(self._writes)
+                await asyncio.wait_for(self._user_quit.wait(), wait_s)
+        count = len(self._rejected_writes)
         self._report_phase(f"{count:,} rejected write{'s' * (count != 1)} again, for late effects")
         await self._read()
-        self._writes = RefusedWrites()
-        for name, keys in self._found.items():
-            self._amend(self._runs[name], keys)
-        self._found = {}
+        self._rejected_writes = RefusedWrites()
+        for name, keys in self._phantoms_by_run.items():
+            self._add_phantoms_to_results(self._runs[name], keys)
+        self._phantoms_by_run = {}
 
     async def _read(self) -> None:
-        monitor, writes = self._cluster.monitor, self._writes
+        monitor, writes = self._cluster.monitor, self._rejected_writes
         nodes = monitor.view.readable
         reading, stop = LatePhantomResult(total=len(writes)), asyncio.Event()
         task = asyncio.create_task(
@@ -73,7 +73,7 @@ class LateCheck:
                 self._cluster.client, [node for node in monitor.responding() if node in nodes], nodes, stop, reading
             )
         )
-        leaving = asyncio.create_task(self._leaving.wait())
+        leaving = asyncio.create_task(self._user_quit.wait())
         await asyncio.wait({task, leaving}, return_when=asyncio.FIRST_COMPLETED)
         leaving.cancel()
         if not task.done():
@@ -83,7 +83,7 @@ class LateCheck:
                 task.cancel()
         results = await asyncio.gather(task, leaving, return_exceptions=True)
         for name, keys in reading.found.items():
-            self._found.setdefault(name, []).extend(keys)
+            self._phantoms_by_run.setdefault(name, []).extend(keys)
             self._emit(LateWritesFound(self._runs[name].name, self._clock(), tuple(keys)))
         if reading.read < reading.total:
             text = f"{reading.total - reading.read:,} of {reading.total:,} rejected writes could not be checked again"

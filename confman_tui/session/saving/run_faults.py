@@ -31,20 +31,20 @@ class RunFaults:
         self.skipped: list[str] = []
         """A sentence for each fault that was due and never requested."""
         self._injector = injector
-        self._first_request, self._first_cycle = len(injector.log.requests), len(injector.log.cycles)
-        self._planned: dict[Fault, tuple[FaultStep, float]] = {}
-        self._missed: list[tuple[float, FaultKind, str, FaultStep, float, str]] = []
+        self._first_request_index, self._first_cycle_index = len(injector.log.requests), len(injector.log.cycles)
+        self._step_and_offset_by_fault: dict[Fault, tuple[FaultStep, float]] = {}
+        self._missed_steps: list[tuple[float, FaultKind, str, FaultStep, float, str]] = []
 
     @property
     def cycles(self) -> list[FaultCycle]:
         """The run's faults, each with its progress from injection to the node's recovery."""
-        return self._injector.log.cycles[self._first_cycle :]
+        return self._injector.log.cycles[self._first_cycle_index :]
 
     def note_planned(self, request: Fault, step: FaultStep, planned_s: float) -> None:
-        self._planned[request] = (step, planned_s)
+        self._step_and_offset_by_fault[request] = (step, planned_s)
 
     def note_missed(self, at: float, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
-        self._missed.append((at, kind, node, step, planned_s, why))
+        self._missed_steps.append((at, kind, node, step, planned_s, why))
         if kind is step.kind:
             self.skipped.append(f"'{step}' was skipped: {why}")
 
@@ -66,10 +66,10 @@ class RunFaults:
         """Return all requested faults in order. ``began`` is the run's start, used if none was noted."""
         origin, log = began if self.began is None else self.began, self._injector.log
         cycles = {cycle.fault: cycle for cycle in self.cycles}
-        found = [self._result(one, cycles.get(one), origin) for one in log.requests[self._first_request :]]
+        found = [self._result(one, cycles.get(one), origin) for one in log.requests[self._first_request_index :]]
         found += [
             RunFault(kind, node, at - origin, BY_SCHEDULE, step.amount, str(step), planned_s, why)
-            for at, kind, node, step, planned_s, why in self._missed
+            for at, kind, node, step, planned_s, why in self._missed_steps
         ]
         return tuple(sorted(found, key=lambda one: one.offset_s))
 
@@ -77,7 +77,7 @@ class RunFaults:
         def offset(at: float | None) -> float | None:
             return None if at is None else at - origin
 
-        step, planned_s = self._planned.get(request, ("", None))
+        step, planned_s = self._step_and_offset_by_fault.get(request, ("", None))
         result = RunFault(
             request.kind,
             request.node,

@@ -39,18 +39,18 @@ class RunFiles:
         since the epoch. ``report`` is called with each write error as a sentence, and may be called with "" when there
         is no error."""
         name, stem = names
-        self._report = report
+        self._report_write_error = report
         self._output_dir = settings.output_dir
         self._is_step = name != stem
         self._published_timeline = path_of(settings.output_dir, settings.tier, stem, "timeline.csv")
-        self._logs: tuple[LatencyLog | None, LatencyLog | None] = (None, None)
+        self._latency_logs: tuple[LatencyLog | None, LatencyLog | None] = (None, None)
         self._scratch = scratch_folder(settings.output_dir)
         directory = self._scratch if folder is None else folder.path
         if folder is None:
             with contextlib.suppress(OSError):  # the timeline reports it
                 directory.mkdir(parents=True, exist_ok=True)
         else:
-            self._logs = (
+            self._latency_logs = (
                 LatencyLog(directory / READ_LOG, started) if plan.write_share < 1 else None,
                 LatencyLog(directory / WRITE_LOG, started) if plan.write_share > 0 else None,
             )
@@ -61,12 +61,12 @@ class RunFiles:
         self._report_write_errors()
 
     def _report_write_errors(self) -> None:
-        for one in (self._timeline, *self._logs):
+        for one in (self._timeline, *self._latency_logs):
             if one is not None:
-                self._report(one.trouble)
+                self._report_write_error(one.trouble)
 
     def write_latencies(self, sample: SecondSample) -> None:
-        for log, kinds in zip(self._logs, (READ_KINDS, WRITE_KINDS), strict=True):
+        for log, kinds in zip(self._latency_logs, (READ_KINDS, WRITE_KINDS), strict=True):
             if log is not None:
                 log.append_interval(sample.start, sample.end, sample.combined(kinds).latencies)
 
@@ -84,19 +84,19 @@ class RunFiles:
 
     def close(self) -> None:
         self._timeline_file = self._timeline.close()
-        for log in filter(None, self._logs):
+        for log in filter(None, self._latency_logs):
             log.close()
         self._report_write_errors()
 
     def publish(self, outcome: RunOutcome) -> RunOutcome:
-        self._report(outcome.file_error)
+        self._report_write_error(outcome.file_error)
         targets = {} if self._is_step else {file: self._output_dir / file.name for file in outcome.files}
         if self._timeline_file is not None:
             targets[self._timeline_file] = self._published_timeline
         try:
             return replace(outcome, files=publish(targets))
         except ResultsError as error:
-            self._report(str(error))
+            self._report_write_error(str(error))
             return replace(outcome, files=())
 
     def remove_scratch(self) -> None:

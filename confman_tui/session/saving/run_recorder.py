@@ -78,7 +78,7 @@ class ScenarioRun:
     """The base name of the run's files, without the tier prefix."""
     faults: RunFaults
     _reported_errors: set[str]
-    _scraped: dict[str, float]
+    _last_scrape_end_by_node: dict[str, float]
 
     def __init__(
         self,
@@ -119,18 +119,18 @@ class ScenarioRun:
         self._emit = emit
         self._clock = clock
         self._loop = asyncio.get_running_loop()
-        self._marks: list[str] = []
+        self._pending_timeline_notes: list[str] = []
         self._in_write_downtime = False
         self._reported_errors = set()
         self._generator_bound_rule = GeneratorBoundDetector(plan, usable_cores())
         self._generator_use = GeneratorUseTotals()
-        self._watch_use: WatchUse | None = None
+        self._monitoring_overhead: WatchUse | None = None
         self._began = clock()
-        self._scraped = {}
-        self._space, self._written, self._quota_stop_reason = space or Space(), 0, ""
-        self._resetting_s = 0
+        self._last_scrape_end_by_node = {}
+        self._quota_before_run, self._successful_writes, self._quota_stop_reason = space or Space(), 0, ""
+        self._consecutive_seconds_with_resets = 0
         self._rate = plan.rate
-        self._rates: list[tuple[float, float]] = []
+        self._rate_changes: list[tuple[float, float]] = []
         self._files: RunFiles | None = None
         self._thresholds = ThresholdWatch(thresholds, plan.scenario, engine, cluster.monitor, emit, clock)
 
@@ -147,9 +147,9 @@ class ScenarioRun:
         match event:
             case FaultCaused(fault):
                 self.note_began()
-                self._marks.append(fault_mark(fault))
+                self._pending_timeline_notes.append(fault_mark(fault))
             case ElectionMeasured(election) if len(self.timeline.elections) > elections:
-                self._marks.append(election_mark(election))
+                self._pending_timeline_notes.append(election_mark(election))
             case WritesAcknowledged(open_window=window) if window is not None:
                 self._in_write_downtime = True
 
@@ -176,8 +176,8 @@ class ScenarioRun:
             return True
         self._engine.set_rate(rate)
         self._rate = rate
-        self._rates.append((at, rate))
-        self._marks.append(rate_mark(rate))
+        self._rate_changes.append((at, rate))
+        self._pending_timeline_notes.append(rate_mark(rate))
         self._emit(RateChanged(self.plan.scenario, at, rate, before))
         return True
 
@@ -191,7 +191,7 @@ class ScenarioRun:
         view = self._monitor.view
         used = self._cluster.generator_monitor.latest
         self._cluster.generator_monitor.align(sample.end)
-        self._note_generator(sample, used)
+        self._track_generator_cpu_limit(sample, used)
         if self._files is not None:
             self._files.write_latencies(sample)
         self._thresholds.check_second(sample, self.timeline.elections, running=self.outcome is None)
@@ -205,10 +205,12 @@ class ScenarioRun:
         self._write_timeline_row(sample, view, used)
 
     def _stop_before_quota_is_full(self, sample: SecondSample) -> None:
-        self._written += sample.writes_ok
+        self._successful_writes += sample.writes_ok
         soon, size = STOPS_WITHIN_S * sample.writes_ok, self.plan.value_bytes
         # the polled size includes what other clients write
-        fits = self._space.fits(self._written + soon, size) and self._cluster.dataset.polled_space.fits(soon, size)
+        fits = self._quota_before_run.fits(
+            self._successful_writes + soon, size
+        ) and self._cluster.dataset.polled_space.fits(soon, size)
         if not (self._quota_stop_reason or self.outcome or fits):
             self._quota_stop_reason = "its writes were about to use up the cluster's quota"
             self._emit(NoticeGiven(Level.WARNING, f"{self.name} is stopped: {self._quota_stop_reason}", self._clock()))
@@ -216,28 +218,33 @@ class ScenarioRun:
 
     def _warn_of_connection_limit(self, sample: SecondSample) -> None:
         """Warn of repeated resets: a node that dies resets connections once, but one at its limit keeps doing so."""
-        self._resetting_s = self._resetting_s + 1 if sample.failed.get(Cause.RESET) else 0
+        self._consecutive_seconds_with_resets = (
+            self._consecutive_seconds_with_resets + 1 if sample.failed.get(Cause.RESET) else 0
+        )
         setting = self._cluster.system.facts.connection_limit_setting
-        if setting and self._resetting_s == 3:
+        if setting and self._consecutive_seconds_with_resets == 3:
             text = f"a node keeps resetting connections: this address has probably reached its {setting}"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
 
-    def _note_generator(self, sample: SecondSample, used: GeneratorSample | None) -> None:
+    def _track_generator_cpu_limit(self, sample: SecondSample, used: GeneratorSample | None) -> None:
         first = self._generator_bound_rule.verdict is None
         self._generator_use.add(sample, used)
         if not self._generator_bound_rule.add(sample, used):
             return
         bound = self._generator_bound_rule.ongoing
         assert bound is not None
-        self._marks.append(generator_bound_mark(bound))
+        self._pending_timeline_notes.append(generator_bound_mark(bound))
         if first:
             self._emit(GeneratorLimitReached(self.plan.scenario, self._clock(), bound))
 
     def _write_timeline_row(self, sample: SecondSample, view: ClusterView, used: GeneratorSample | None) -> None:
         closed = [window for window in self.timeline.windows if window.end is not None and window.end >= sample.start]
-        marks = [*self._marks, *(downtime_mark(window) for window in closed if window.end and window.end < sample.end)]
+        marks = [
+            *self._pending_timeline_notes,
+            *(downtime_mark(window) for window in closed if window.end and window.end < sample.end),
+        ]
         without = self._in_write_downtime or any(window.start < sample.end for window in closed)
-        self._marks.clear()
+        self._pending_timeline_notes.clear()
         self._in_write_downtime = self._monitor.open_window is not None
         if self._files is not None:
             self._files.write_timeline_row(sample, view, marks, without, used, self._metrics_since_last_row())
@@ -245,9 +252,9 @@ class ScenarioRun:
     def _metrics_since_last_row(self) -> dict[str, NodeActivity]:
         metrics, new = self._monitor.metrics, dict[str, NodeActivity]()
         for node in self._monitor.nodes:
-            activity = metrics.activity_in_run(node, self._scraped.get(node, self._began))
+            activity = metrics.activity_in_run(node, self._last_scrape_end_by_node.get(node, self._began))
             if activity is not None:
-                new[node], self._scraped[node] = activity, activity.until
+                new[node], self._last_scrape_end_by_node[node] = activity, activity.until
         return new
 
     def report_unwritten(self, trouble: str) -> None:
@@ -274,7 +281,7 @@ class ScenarioRun:
                 yield replace(self.plan, csv_prefix=files.prefix)
             finally:
                 files.close()
-                self._watch_use = self._monitor.polling_load().since(used_before)
+                self._monitoring_overhead = self._monitor.polling_load().since(used_before)
             if self.outcome is not None:
                 self.outcome = files.publish(self.outcome)
         finally:
@@ -323,10 +330,10 @@ class ScenarioRun:
             routing=self.plan.routing,
             request_timeout_s=self.plan.request_timeout_s,
             reads=self.plan.reads if self.plan.target is Target.ANY else None,
-            rate_changes=tuple(RateChange(at - outcome.started, rate) for at, rate in self._rates),
+            rate_changes=tuple(RateChange(at - outcome.started, rate) for at, rate in self._rate_changes),
             warmup_s=self.plan.warmup_s,
             generator=self._generator_use.summary(),
-            watch=self._watch_use,
+            watch=self._monitoring_overhead,
             generator_bound=self._generator_bound_rule.verdict,
             note=_result_note(outcome, aborted),
             faults=self.faults.as_results(began),

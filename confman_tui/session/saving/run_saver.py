@@ -51,11 +51,11 @@ class RunSaver:
     def __init__(self, session: SavingSession) -> None:
         self._session = session
         self._environment: RunEnvironment | None = None
-        self._state = StateEvents()
-        self._run: Recording | None = None
-        self._series: Recording | None = None
+        self._latest_state_events = StateEvents()
+        self._run_recording: Recording | None = None
+        self._series_recording: Recording | None = None
         self._series_folders: dict[str, RunFolder] = {}
-        self._series_group = self._group = ""
+        self._first_repeat_series_id = self._first_repeat_run_id = ""
 
     async def collect_environment(self) -> None:
         """Collect facts about the machine and the program before the first run; reads some files."""
@@ -63,8 +63,8 @@ class RunSaver:
             self._environment = await asyncio.to_thread(collect_environment)
 
     def record_event(self, event: Event) -> None:
-        self._state.update(event)
-        run, series = self._run, self._series
+        self._latest_state_events.update(event)
+        run, series = self._run_recording, self._series_recording
         if run is None and series is None:
             return
         at = self._session.clock()
@@ -86,24 +86,24 @@ class RunSaver:
 
     def begin_run(self, run: ScenarioRun, *, number: int, runs: int) -> None:
         self._end_run()
-        parent = self._series.folder.id if self._series is not None else ""
+        parent = self._series_recording.folder.id if self._series_recording is not None else ""
         kind: RunKind = "drill" if run.name == DRILL_NAME else "step" if run.is_step else "scenario"
         if number == 1:
-            self._group = ""
+            self._first_repeat_run_id = ""
         more = manifest_fields_of_plan(run.plan, run.entries_before) | {"faults": format_schedule(run.faults.schedule)}
-        more |= {"parent": parent, "repeat": number, "repeats": runs, "group": self._group}
+        more |= {"parent": parent, "repeat": number, "repeats": runs, "group": self._first_repeat_run_id}
         # a step of a series has the scenario's plain name, without its number of users
         plan = run.plan
         name = name_with_users(plan.scenario, plan.users) if run.is_step and plan.rate is None else run.name
         folder = self._new_folder(kind, name, run.settings, more)
         if folder is not None and runs > 1 and number == 1:
-            self._group = folder.id
+            self._first_repeat_run_id = folder.id
             self._update_manifest(folder, group=folder.id)
         run.writer.folder = folder
-        self._run = self._start_recording(folder)
+        self._run_recording = self._start_recording(folder)
 
     def _end_run(self) -> None:
-        recording, self._run = self._run, None
+        recording, self._run_recording = self._run_recording, None
         if recording is not None:
             self._close_recording(recording)
 
@@ -122,9 +122,9 @@ class RunSaver:
         more = {"of_scenario": "" if sweep else series.scenarios[0], "duration_s": None, "reads": settings.reads}
         folder = self._new_folder("sweep" if sweep else "series", name, settings, {**more, **(fields or {})})
         if folder is not None and folder.manifest.repeats > 1:
-            self._series_group = folder.id if folder.manifest.repeat == 1 else self._series_group
-            self._update_manifest(folder, group=self._series_group)
-        self._series = self._start_recording(folder)
+            self._first_repeat_series_id = folder.id if folder.manifest.repeat == 1 else self._first_repeat_series_id
+            self._update_manifest(folder, group=self._first_repeat_series_id)
+        self._series_recording = self._start_recording(folder)
         if folder is None:
             return ""
         self._series_folders[folder.id] = folder
@@ -143,12 +143,12 @@ class RunSaver:
         )
 
     def close_series_recording(self) -> None:
-        recording, self._series = self._series, None
+        recording, self._series_recording = self._series_recording, None
         if recording is not None:
             self._close_recording(recording)
 
     def drop_series(self) -> None:
-        recording, self._series = self._series, None
+        recording, self._series_recording = self._series_recording, None
         if recording is not None:
             recording.close()
             recording.folder.discard()
@@ -158,11 +158,11 @@ class RunSaver:
     def begin_watch(self, settings: Settings) -> None:
         at = self._session.clock()
         more = {"id": id_for(at, WATCH), "tier": "", "payload_bytes": None}
-        self._series = self._start_recording(self._new_folder("watch", WATCH, settings, more), sparse=True)
+        self._series_recording = self._start_recording(self._new_folder("watch", WATCH, settings, more), sparse=True)
 
     def end_watch(self, watched: WatchSummary, verdict: Verdict) -> None:
-        if self._series is not None:
-            at, folder = self._session.clock(), self._series.folder
+        if self._series_recording is not None:
+            at, folder = self._session.clock(), self._series_recording.folder
             figures = ManifestMetrics(elections=sum(watched.elections.values()), **verdict_fields(verdict))
             duration_s = at - folder.manifest.started
             self._update_manifest(folder, complete=True, ended=at, duration_s=duration_s, figures=figures)
@@ -189,7 +189,7 @@ class RunSaver:
             with contextlib.suppress(RuntimeError):
                 loop.call_soon_threadsafe(self._report_error, sentence)
 
-        return Recording(folder, self._session.clock(), self._state, complain, sparse=sparse)
+        return Recording(folder, self._session.clock(), self._latest_state_events, complain, sparse=sparse)
 
     def _update_manifest(self, folder: RunFolder, **changes: Any) -> None:
         try:

@@ -10,10 +10,10 @@ from confman_tui.cluster.health.model import ClusterHealth, Health, Role
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
 from confman_tui.core.errors import EXIT_UNHEALTHY, ClusterError
 from confman_tui.results.files.health_json import health_document
-from confman_tui.results.formatting import iso, wrapped
+from confman_tui.results.formatting import iso, wrap_for_terminal
 from confman_tui.results.printed_summary import CommandOutput
 from confman_tui.results.tables.health_tables import findings_table, health_headline, members_table
-from confman_tui.session.cluster_access.connect_errors import ignored_variables, why_no_leader
+from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint, why_no_leader
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import with_data_compared
 from confman_tui.session.session import Session
@@ -21,7 +21,7 @@ from confman_tui.session.watch.unlisted import UnlistedMembers
 
 MIN_POLLING_S = 0.3
 """Poll for this long at least, so that the latency is that of an open connection."""
-SETTLE_S = 2.0
+SLOW_MEMBER_WAIT_S = 2.0
 """A member gets this long to respond, so that one slow health check does not count as a failure."""
 
 
@@ -39,7 +39,7 @@ async def print_status(session: Session, show: Callable[[CommandOutput], None]) 
     document = {"at": iso(health.at), **about, **health_document(health)}
     show(CommandOutput(lambda: document, lambda: status_text(health, width) if responds else ""))
     if not responds:
-        more = await why_no_leader(settings, cluster.system, view) + ignored_variables(settings)
+        more = await why_no_leader(settings, cluster.system, view) + ignored_variables_hint(settings)
         raise ClusterError(f"no endpoint reports its status: {cluster.monitor.describe()}{more}")
     if health.state is not Health.HEALTHY:
         session.exit_reasons.add(EXIT_UNHEALTHY, health_headline(health), printed=True)
@@ -57,14 +57,16 @@ async def _observe(session: Session, cluster: ClusterConnection) -> ClusterHealt
             return False
         unsure = any(node.state is NodeState.SILENT for node in view.nodes)
         unsure |= any(member.role is Role.NOT_READY for member in health.members)
-        return view.at - began >= (SETTLE_S if unsure else MIN_POLLING_S)
+        return view.at - began >= (SLOW_MEMBER_WAIT_S if unsure else MIN_POLLING_S)
 
-    await monitor.wait_for(complete, 2 * SETTLE_S + 4 * settings.poll_timeout_s)
+    await monitor.wait_for(complete, 2 * SLOW_MEMBER_WAIT_S + 4 * settings.poll_timeout_s)
     await UnlistedMembers().check(cluster)
     health = await monitor.settled_health(lambda: session.interrupted)
     return health if session.interrupted else await with_data_compared(cluster, health, requested=settings.compare_data)
 
 
 def status_text(health: ClusterHealth, width: int) -> str:
-    findings = [wrapped(f"{severity}: {text}", min(width, 100)) for severity, text in findings_table(health).rows]
+    findings = [
+        wrap_for_terminal(f"{severity}: {text}", min(width, 100)) for severity, text in findings_table(health).rows
+    ]
     return "\n\n".join(filter(None, (health_headline(health), members_table(health).text(width), "\n".join(findings))))

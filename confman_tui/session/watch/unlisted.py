@@ -10,7 +10,7 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.systems.members import ReportsLiveness
 
-EVERY_S = 5.0
+LIVENESS_CHECK_INTERVAL_S = 5.0
 
 
 class UnlistedMembers:
@@ -36,4 +36,4 @@ class UnlistedMembers:
     async def check_forever(self, cluster: ClusterConnection) -> None:
         while True:
             await self.check(cluster)
-            await asyncio.sleep(EVERY_S)
+            await asyncio.sleep(LIVENESS_CHECK_INTERVAL_S)

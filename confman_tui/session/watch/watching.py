@@ -13,10 +13,10 @@ from confman_tui.results.files.output_folder import check_writable
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.monitoring_text import watch_headline
 from confman_tui.results.thresholds.evaluation import check_value, election_value
-from confman_tui.results.thresholds.selection import for_watch
+from confman_tui.results.thresholds.selection import thresholds_for_watch
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import THRESHOLD_FAILED, Verdict, verdict_from_reasons
-from confman_tui.session.cluster_access.connect_errors import ignored_variables
+from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.events import ClusterChanged, ElectionMeasured, Event, FactObserved, HealthChanged, Sink
 from confman_tui.session.session import CLEAN_WITHIN_S, Session
@@ -40,9 +40,9 @@ class WatchSession(Session):
         super().__init__(settings, emit, make_demo, interactive=interactive)
         self.watched = WatchSummary()
         """A summary of the elections, leaderless time and health observed so far."""
-        self._unlisted = UnlistedMembers()
+        self._unlisted_members = UnlistedMembers()
         self._unlisted_task: asyncio.Task[None] | None = None
-        self._endpoint: MetricsEndpoint | None = None
+        self._prometheus_endpoint: MetricsEndpoint | None = None
 
     def show(self, event: Event) -> None:
         match event:
@@ -62,11 +62,13 @@ class WatchSession(Session):
         await self.saver.collect_environment()
         cluster = await self.connect(demo=demo or self.settings.demo)
         self.announce_configuration()
-        if self.settings.listen is not None and self._endpoint is None:
-            self._endpoint = MetricsEndpoint(self.settings.listen, self.watched, self.requests_sent, self.clock)
-            self.notice(f"metrics for Prometheus at {self._endpoint.url}")
+        if self.settings.listen is not None and self._prometheus_endpoint is None:
+            self._prometheus_endpoint = MetricsEndpoint(
+                self.settings.listen, self.watched, self.requests_sent, self.clock
+            )
+            self.notice(f"metrics for Prometheus at {self._prometheus_endpoint.url}")
         self.saver.begin_watch(self.settings)
-        self._unlisted_task = asyncio.create_task(self._unlisted.check_forever(cluster))
+        self._unlisted_task = asyncio.create_task(self._unlisted_members.check_forever(cluster))
         self.is_open = True
         self.report_idle()
 
@@ -95,11 +97,13 @@ class WatchSession(Session):
 
     def _threshold_reasons(self) -> Iterator[ExitReason]:
         # a cluster that is gone holds no elections, and must not pass for that
-        if self.cluster.monitor.view.leader is None and (for_watch(self.settings) or not self.watched.leader_ever_seen):
-            hint = "" if self.watched.leader_ever_seen else ignored_variables(self.settings)
+        if self.cluster.monitor.view.leader is None and (
+            thresholds_for_watch(self.settings) or not self.watched.leader_ever_seen
+        ):
+            hint = "" if self.watched.leader_ever_seen else ignored_variables_hint(self.settings)
             yield ExitReason(EXIT_NO_CLUSTER, f"no leader: {self.cluster.monitor.describe()}{hint}", "no leader")
         elections = self.cluster.incidents.elections
-        for threshold in for_watch(self.settings):
+        for threshold in thresholds_for_watch(self.settings):
             value = election_value(threshold, elections)
             if value is None and not elections:
                 continue  # none of them took too long
@@ -110,7 +114,7 @@ class WatchSession(Session):
     def requests_sent(self) -> int:
         """Return the number of requests sent to all nodes so far: polls, scrapes and liveness checks."""
         use = self.cluster.monitor.polling_load()
-        return use.polls + use.scrapes + self._unlisted.requests
+        return use.polls + use.scrapes + self._unlisted_members.requests
 
     def headline(self) -> str:
         return f"{watch_headline(self.watched, self.clock())}; {self.requests_sent():,} requests sent; {self.verdict}"
@@ -118,9 +122,9 @@ class WatchSession(Session):
     async def close(self, *, within_s: float = CLEAN_WITHIN_S) -> None:
         if self._unlisted_task is not None:
             self._unlisted_task.cancel()
-        if self._endpoint is not None:
-            self._endpoint.close()
-            self._endpoint = None
+        if self._prometheus_endpoint is not None:
+            self._prometheus_endpoint.close()
+            self._prometheus_endpoint = None
         if self.is_open and self.connection is not None:
             verdict = self.verdict
             for reason in verdict.reasons:

@@ -42,7 +42,7 @@ class RunOptions:
         "--workload FILE",
         BENCH_OR_DRILL | {CAPACITY},
         f"your own mix of operations: a TOML file, or a preset ({', '.join(one.name for one in scenarios.PRESETS)}); "
-        f"key {scenarios.WORKLOAD_KEY} starts it in the TUI, and drills use it as their load",
+        f"key {scenarios.WORKLOAD_HOTKEY} starts it in the TUI, and drills use it as their load",
         values.text,
     )
     workload_scenario: Scenario | None

@@ -41,9 +41,9 @@ def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, pat
     if len(rivals := [name for name in ("context", "from-env", "demo") if flags.get(name)]) > 1:
         raise UsageError(f"--{rivals[0]} and --{rivals[1]} each choose a cluster; leave one of the two out")
     # A default context does not apply when a source of higher rank names a cluster.
-    if _names_cluster(typed):
+    if _specifies_cluster(typed):
         variables.pop("context", None)
-    if _names_cluster(typed) or _names_cluster(variables):
+    if _specifies_cluster(typed) or _specifies_cluster(variables):
         in_file.pop("context", None)
     if flags.get("from-env"):
         inherited = _without_cluster_settings(in_file) | _without_cluster_settings(variables)
@@ -51,8 +51,8 @@ def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, pat
         return inherited | client_variables.read(environ, (system.text or "").strip().lower() if system else "", typed)
     if (name := (in_file | variables | typed).get("context")) is None:
         return in_file | variables | typed
-    context = _context_layer(name, file, path)
-    if _names_cluster(context):
+    context = _settings_of_context(name, file, path)
+    if _specifies_cluster(context):
         return _without_cluster_settings(in_file) | context | _without_cluster_settings(variables) | typed
     # Without endpoints of its own, its name says nothing about the cluster of a saved run.
     return in_file | context | variables | typed | {"context": replace(name, text=None)}
@@ -64,7 +64,7 @@ def _flag_text(value: str | bool | Sequence[str]) -> str:
     return value if isinstance(value, str) else ",".join(value)
 
 
-def _names_cluster(layer: _OriginByName) -> bool:
+def _specifies_cluster(layer: _OriginByName) -> bool:
     return any(
         (layer[name].text or "").lower() not in values.FALSE for name in (*_ENDPOINTS, "from-env") if name in layer
     )
@@ -72,12 +72,12 @@ def _names_cluster(layer: _OriginByName) -> bool:
 
 def _without_cluster_settings(layer: _OriginByName) -> _OriginByName:
     """Drop a source's cluster-specific settings if it names a cluster of its own."""
-    if not _names_cluster(layer):
+    if not _specifies_cluster(layer):
         return layer
     return {name: origin for name, origin in layer.items() if name not in _CLUSTER_SPECIFIC}
 
 
-def _context_layer(chosen: Origin, file: FileSettings, path: Path | None) -> _OriginByName:
+def _settings_of_context(chosen: Origin, file: FileSettings, path: Path | None) -> _OriginByName:
     name = (chosen.text or "").strip()
     if name not in file.contexts:
         source = {Rank.FLAG: "--context", Rank.FILE: "context"}.get(chosen.rank, chosen.where)

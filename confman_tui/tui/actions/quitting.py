@@ -24,7 +24,7 @@ class QuitActions(BaseApp):
     """Describes the cleanup that `quit_now` left undone; empty if there is none."""
     signal_exit_code: int | None = None
     _seen_progress: ProgressMade | None = None
-    _progressed_at = float("-inf")
+    _last_cleanup_progress_at = float("-inf")
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
         super().__init__(session, options, lag=lag)
@@ -91,8 +91,8 @@ class QuitActions(BaseApp):
         if self.state.progress is not self._seen_progress:
             self._seen_progress = self.state.progress
             if self.state.phase is Phase.CLEANING and self.signal_exit_code is None:
-                self._progressed_at = now
-        if now - max(self.closing_since, self._progressed_at) >= self.options.quit_limit_s:
+                self._last_cleanup_progress_at = now
+        if now - max(self.closing_since, self._last_cleanup_progress_at) >= self.options.quit_limit_s:
             self.quit_now()
 
     def quit_now(self) -> None:

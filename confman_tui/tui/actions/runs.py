@@ -21,7 +21,7 @@ RATE_STEP = 1.1
 
 
 class RunActions(BaseApp):
-    _last_search: CapacityChoice | None = None
+    _last_capacity_choice: CapacityChoice | None = None
 
     def action_run(self, *names: str) -> None:
         if self.state.phase is Phase.IDLE:
@@ -57,7 +57,7 @@ class RunActions(BaseApp):
     def action_capacity(self) -> None:
         def on_chosen(choice: CapacityChoice | None) -> None:
             if choice is not None:
-                self._last_search = choice
+                self._last_capacity_choice = choice
                 self.session.find_capacity(*choice)
                 self.window.go_live()
 
@@ -67,7 +67,7 @@ class RunActions(BaseApp):
         distinct = [one for one in (*CATALOGUE, *scenarios.PRESETS) if one.users > 1 and one.name not in left_out]
         offered = distinct if own is None else [*(one for one in distinct if one.name != own.name), own]
         first = CapacityChoice(own.name if own else CAPACITY_SCENARIO, options.thresholds, options.trial_s)
-        self.push_screen(CapacityDialog(offered, self._last_search or first, options.max_rate), on_chosen)
+        self.push_screen(CapacityDialog(offered, self._last_capacity_choice or first, options.max_rate), on_chosen)
 
     def action_sweep(self) -> None:
         """Prompt for key counts, and measure at each in turn."""

@@ -8,7 +8,7 @@ from datetime import datetime
 from confman_tui.tui.base_app import BaseApp, Panes
 from confman_tui.tui.screens.event_list import EventsDialog
 
-SCROLL_SHARE = 0.25
+SCROLL_WINDOW_FRACTION = 0.25
 
 
 def preserve_svg_spaces(svg: str) -> str:
@@ -54,10 +54,10 @@ class ViewActions(BaseApp):
         if pane.has_focus and pane.chosen is not None and self.window.look_at(pane.chosen.at, self.options.clock()):
             self.draw(Panes.ALL)
         else:
-            self._scroll(-SCROLL_SHARE)
+            self._scroll(-SCROLL_WINDOW_FRACTION)
 
     def action_later(self) -> None:
-        self._scroll(SCROLL_SHARE)
+        self._scroll(SCROLL_WINDOW_FRACTION)
 
     def _scroll(self, share: float) -> None:
         now = self.options.clock()

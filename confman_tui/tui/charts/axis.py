@@ -8,15 +8,15 @@ from dataclasses import dataclass, replace
 
 SPANS: tuple[float, ...] = (15.0, 30.0, 60.0, 120.0, 300.0, 600.0)
 
-_ADVANCE_S = {15.0: 0.5, 30.0: 1.0, 60.0: 2.0, 120.0: 4.0, 300.0: 10.0, 600.0: 20.0}
+_AXIS_STEP_S_BY_SPAN = {15.0: 0.5, 30.0: 1.0, 60.0: 2.0, 120.0: 4.0, 300.0: 10.0, 600.0: 20.0}
 """Seconds by which a live axis advances, by window length; large, since each shift rewrites the graph."""
 
 
 MARGIN = 0.02
 """Share of a run's length that is shown before and after it."""
-WHOLE_UP_TO_S = 60.0
+MAX_FIXED_AXIS_RUN_S = 60.0
 """A run up to this long gets its full axis from the start; a longer or open-ended run's axis grows."""
-GROWTH = 1.25
+AXIS_GROWTH_FACTOR = 1.25
 """The factor by which a run's axis grows, so that the run always fills four fifths."""
 OVERTIME_S = 5.0
 """The axis stays as it is for this long after a run's planned end, while its writes are verified."""
@@ -63,12 +63,12 @@ class CurrentRun:
         """Return the axis for the whole run so far, or for its last ten minutes."""
         elapsed, planned = now - self.start, self.planned_s
         if elapsed > SPANS[-1]:
-            step = _ADVANCE_S[SPANS[-1]]
+            step = _AXIS_STEP_S_BY_SPAN[SPANS[-1]]
             end = self.start + (elapsed // step + 1) * step
             return TimeAxis(end - SPANS[-1], end, now, origin=self.start)
-        length = SPANS[0] * GROWTH ** math.ceil(math.log(max(elapsed / SPANS[0], 1.0), GROWTH))
+        length = SPANS[0] * AXIS_GROWTH_FACTOR ** math.ceil(math.log(max(elapsed / SPANS[0], 1.0), AXIS_GROWTH_FACTOR))
         if planned and elapsed <= planned + OVERTIME_S:
-            length = planned if planned <= WHOLE_UP_TO_S else min(length, planned)
+            length = planned if planned <= MAX_FIXED_AXIS_RUN_S else min(length, planned)
         return whole_run_axis(self.start, self.start + length, now, live=True)
 
 
@@ -81,19 +81,19 @@ class TimeWindow:
         self._span = span
         self._end: float | None = None
         self._frozen_at: float | None = None
-        self._fitted: tuple[str, float, float] | None = None
-        self._unfit_on_unfreeze = False
+        self._fitted_run: tuple[str, float, float] | None = None
+        self._go_live_on_unfreeze = False
         self.current_run: CurrentRun | None = None
         """The run that the axis follows, unless the user has zoomed or scrolled."""
         self._frozen_run: CurrentRun | None = None
-        self._followed_s = span
+        self._followed_axis_span_s = span
         """The length of the followed run's axis when it was last drawn; zooming starts from here."""
         self.zoomed = False
         """Whether the user has chosen a length instead of following the run."""
 
     @property
     def _followed_run(self) -> CurrentRun | None:
-        if self.zoomed or self._end is not None or self._fitted is not None:
+        if self.zoomed or self._end is not None or self._fitted_run is not None:
             return None
         return self._frozen_run if self.held else self.current_run
 
@@ -108,7 +108,7 @@ class TimeWindow:
 
     @property
     def live(self) -> bool:
-        return self._end is None and self._frozen_at is None and self._fitted is None
+        return self._end is None and self._frozen_at is None and self._fitted_run is None
 
     @property
     def title(self) -> str:
@@ -116,8 +116,8 @@ class TimeWindow:
             return f"{run.name}, started {format_clock(run.start)}{' (held)' if self.held else ''}"
         if self.live:
             return f"last {format_span(self._span)}{' (esc fits the run)' if self.current_run else ''}"
-        if self._fitted is not None:
-            name, start, stop = self._fitted
+        if self._fitted_run is not None:
+            name, start, stop = self._fitted_run
             return f"{name}, {format_clock(start)} to {format_clock(stop)}{' (held)' if self.held else ''}"
         end = self._end if self._end is not None else self._frozen_at
         assert end is not None
@@ -127,13 +127,13 @@ class TimeWindow:
     def axis(self, now: float) -> TimeAxis:
         if self._frozen_at is not None:
             now = min(now, self._frozen_at)
-        if self._fitted is not None:
-            return whole_run_axis(self._fitted[1], self._fitted[2], now)
+        if self._fitted_run is not None:
+            return whole_run_axis(self._fitted_run[1], self._fitted_run[2], now)
         if (run := self._followed_run) is not None:
             axis = run.axis(now)
-            self._followed_s = axis.span / (1 + 2 * MARGIN)
+            self._followed_axis_span_s = axis.span / (1 + 2 * MARGIN)
             return replace(axis, live=False) if self.held else axis
-        step = _ADVANCE_S[self._span]
+        step = _AXIS_STEP_S_BY_SPAN[self._span]
         right = math.floor(now / step) * step + step
         if self._end is None:
             return TimeAxis(right - self._span, right, now, live=self._frozen_at is None)
@@ -148,33 +148,33 @@ class TimeWindow:
         return self._zoom(+1)
 
     def _zoom(self, direction: int) -> bool:
-        shown = self._span if self._followed_run is None else self._followed_s
-        if self._fitted is not None:
-            shown = self._fitted[2] - self._fitted[1]
+        shown = self._span if self._followed_run is None else self._followed_axis_span_s
+        if self._fitted_run is not None:
+            shown = self._fitted_run[2] - self._fitted_run[1]
         wanted = [span for span in SPANS[::direction] if (span / shown) ** direction > 1 + MARGIN]
         if not wanted:
             return False
-        if self._fitted is not None:
+        if self._fitted_run is not None:
             self._leave_fitted_run(wanted[0])
         self._span, self.zoomed = wanted[0], self.current_run is not None
         return True
 
     def _leave_fitted_run(self, span: float) -> None:
-        assert self._fitted is not None
-        self._span, self._end, self._fitted = span, self._fitted[2], None
+        assert self._fitted_run is not None
+        self._span, self._end, self._fitted_run = span, self._fitted_run[2], None
 
     def scroll(self, fraction: float, now: float, earliest: float | None = None) -> None:
         """Scroll by a fraction of the window (back if negative), not past ``earliest``; reaching now goes live."""
-        if self._fitted is not None:
+        if self._fitted_run is not None:
             if fraction > 0 and not self.held:
                 self.go_live()  # the time after the run was idle
                 return
-            _, start, stop = self._fitted
+            _, start, stop = self._fitted_run
             self._leave_fitted_run(next((span for span in SPANS if span >= stop - start), SPANS[-1]))
         elif self._followed_run is not None and fraction < 0:
-            self._span = next((span for span in SPANS if span * (1 + MARGIN) >= self._followed_s), SPANS[-1])
+            self._span = next((span for span in SPANS if span * (1 + MARGIN) >= self._followed_axis_span_s), SPANS[-1])
         limit = now if self._frozen_at is None else min(now, self._frozen_at)
-        step = _ADVANCE_S[self._span]
+        step = _AXIS_STEP_S_BY_SPAN[self._span]
         end = (limit if self._followed_run is not None else self.axis(now).end) + fraction * self._span
         end = math.floor(end / step + 0.5) * step
         if earliest is not None:
@@ -186,7 +186,7 @@ class TimeWindow:
         axis = self.axis(now)
         if axis.start <= at <= axis.end:
             return False
-        if self._fitted is not None:
+        if self._fitted_run is not None:
             self._leave_fitted_run(SPANS[-1])
         self._end = min(at + self._span / 2, now)
         return True
@@ -194,25 +194,25 @@ class TimeWindow:
     def go_live(self) -> None:
         """Follow the clock, or the current run, again. A frozen view stays frozen."""
         if self._frozen_at is None:
-            self._fitted = None
+            self._fitted_run = None
         else:
-            self._unfit_on_unfreeze = True
+            self._go_live_on_unfreeze = True
         self._end, self.zoomed = None, False
 
     @property
     def fitted_run(self) -> tuple[str, float, float] | None:
         """(name, start, end) of the finished run that is shown whole, if any."""
-        return self._fitted
+        return self._fitted_run
 
     @property
     def fitted(self) -> bool:
         """Whether the window is sized to show one finished run from start to end."""
-        return self._fitted is not None
+        return self._fitted_run is not None
 
     def fit(self, name: str, start: float, end: float) -> None:
         """Show this run whole, unless the user has scrolled or frozen the view."""
         if self._frozen_at is None and self._end is None and end > start:
-            self._fitted, self._unfit_on_unfreeze = (name, start, end), False
+            self._fitted_run, self._go_live_on_unfreeze = (name, start, end), False
 
     def freeze(self, now: float) -> None:
         if self._frozen_at is None:
@@ -221,8 +221,8 @@ class TimeWindow:
     def unfreeze(self) -> None:
         self._frozen_at = None
         self._end = None
-        if self._unfit_on_unfreeze:
-            self._fitted, self._unfit_on_unfreeze = None, False
+        if self._go_live_on_unfreeze:
+            self._fitted_run, self._go_live_on_unfreeze = None, False
 
 
 def format_span(seconds: float) -> str:

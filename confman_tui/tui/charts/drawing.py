@@ -10,7 +10,7 @@ import plotext
 
 from confman_tui.tui.charts.spec import BAND_LABEL, Band, GraphSpec, Layer, MarkSpec, Rows, band_cells, label_start
 
-_SGR = re.compile(r"\x1b\[([0-9;]*)m")
+_ANSI_STYLE_SEQUENCE = re.compile(r"\x1b\[([0-9;]*)m")
 _BAND_GLYPH = "▒"
 """Differs from the block that fills an area, so that a band is recognizable without colour."""
 _FIRST_STYLE_COLOR = 16
@@ -30,7 +30,7 @@ def draw(spec: GraphSpec) -> Rows:
     columns, rows = _canvas_size(spec)
     bands = [(band.start, band.end) for band in spec.bands]
     for stretches, role, glyph in ((bands, "band", _BAND_GLYPH), (spec.left_out, "dim", "·")):
-        marker = plotext.marker(glyph, _pixel(styles[role]))
+        marker = plotext.marker(glyph, _plotext_pixel_for_style(styles[role]))
         for start, end in stretches:
             _draw_band(figure, spec, band_cells(start, end, spec.x_end, columns), marker, (low, high), columns)
     # A mark is drawn over filled areas, which would hide it, but under lines and points, which it must not hide.
@@ -48,7 +48,7 @@ def draw(spec: GraphSpec) -> Rows:
     return to_rows(figure.build().string(), spec.width)
 
 
-def _pixel(style: int) -> Any:
+def _plotext_pixel_for_style(style: int) -> Any:
     return plotext.pixel(foreground=_FIRST_STYLE_COLOR + style)
 
 
@@ -70,7 +70,7 @@ def _canvas_size(spec: GraphSpec) -> tuple[int, int]:
 
 
 def _draw_axes(figure: Any, spec: GraphSpec, styles: dict[str, int]) -> None:
-    axis, text = _pixel(0), _pixel(1)
+    axis, text = _plotext_pixel_for_style(0), _plotext_pixel_for_style(1)
     figure.axes(True, pixel=axis)
     figure.axes(False, axis=0, side=1)
     figure.axes(False, axis=1, side=1)
@@ -82,7 +82,7 @@ def _draw_axes(figure: Any, spec: GraphSpec, styles: dict[str, int]) -> None:
     for side, ticks in ((0, left), (1, spec.right)):
         upward = figure.ruler(1, side)
         upward.lim(low, high).alignment(lim="edge")
-        labels = [plotext.colorize(label).fill(_pixel(styles[role])) for _, label, role in ticks]
+        labels = [plotext.colorize(label).fill(_plotext_pixel_for_style(styles[role])) for _, label, role in ticks]
         upward.ticks([_y_position(spec, y) for y, _, _ in ticks], labels).pixel(text)
 
 
@@ -110,7 +110,7 @@ def _draw_band_label(
     if after - first < len(band.label) + 2:
         return
     start = first + (after - first - len(band.label)) // 2
-    text = plotext.colorize(band.label).fill(_pixel(style))
+    text = plotext.colorize(band.label).fill(_plotext_pixel_for_style(style))
     figure.draw(figure.text((start + 0.5) * spec.x_end / columns, sum(ends) / 2, text, alignment="left"))
 
 
@@ -136,7 +136,9 @@ def _draw_layer(figure: Any, spec: GraphSpec, layer: Layer, style: int, columns:
     ys = [_y_position(spec, y) for run in runs for y in run[1]]
     if not xs:
         return
-    marker = plotext.marker(layer.glyph or ("hd" if kind == "area" or layer.heavy else "braille"), _pixel(style))
+    marker = plotext.marker(
+        layer.glyph or ("hd" if kind == "area" or layer.heavy else "braille"), _plotext_pixel_for_style(style)
+    )
     if kind == "columns":
         _draw_bars(figure, xs, ys, marker)
         return
@@ -181,7 +183,7 @@ def _draw_mark_line(
     # As a signal, since plotext draws its own lines below all signals.
     at = (_column_of(spec, x, columns) + 0.5) * spec.x_end / columns
     inner = (ends[1] - ends[0]) * 1e-6
-    _draw_bars(figure, [at, at], [ends[0] + inner, ends[1] - inner], plotext.line("v", _pixel(style)))
+    _draw_bars(figure, [at, at], [ends[0] + inner, ends[1] - inner], plotext.line("v", _plotext_pixel_for_style(style)))
 
 
 def _draw_mark_label(
@@ -189,7 +191,7 @@ def _draw_mark_label(
 ) -> None:
     start, label = label_start(mark, spec.x_end, columns), mark.label
     top = ends[1] - (ends[1] - ends[0]) / rows / 2
-    text = plotext.colorize(label).fill(_pixel(style))
+    text = plotext.colorize(label).fill(_plotext_pixel_for_style(style))
     figure.draw(figure.text((start + 0.5) * spec.x_end / columns, top, text, alignment="left"))
 
 
@@ -199,7 +201,7 @@ def to_rows(ansi: str, width: int) -> Rows:
     for line in ansi.rstrip("\n").split("\n"):
         row: list[str | int] = []
         style = 1
-        parts = _SGR.split(line)
+        parts = _ANSI_STYLE_SEQUENCE.split(line)
         length = 0
         for index, part in enumerate(parts):
             if index % 2:

@@ -70,7 +70,7 @@ class TimePlot:
         self.legend: tuple[LegendItem, ...] = ()
         self.seconds_per_point = 1.0
         self.names: Mapping[str, str] = {}
-        self._view: object = None
+        self._last_view_key: object = None
         self._log_scale = LogScale()
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
@@ -78,10 +78,10 @@ class TimePlot:
         raise NotImplementedError
 
     def reset_scale(self) -> None:
-        self._view = None
+        self._last_view_key = None
 
     def _view_changed(self, axis: TimeAxis) -> bool:
-        changed, self._view = axis.view_key != self._view, axis.view_key
+        changed, self._last_view_key = axis.view_key != self._last_view_key, axis.view_key
         return changed
 
     def _log_ms_spec(

@@ -21,8 +21,8 @@ from confman_tui.tui.history.history import History
 
 _BLOCKS = " ▁▂▃▄▅▆▇█"
 _UNDO_KINDS = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTART})
-UNPROBED_GLYPH = "·"
-UNPROBED_TEXT = "\u00a0no\u00a0writes\u00a0sent\u00a0"
+NO_WRITES_SENT_GLYPH = "·"
+NO_WRITES_SENT_TEXT = "\u00a0no\u00a0writes\u00a0sent\u00a0"
 
 StyleNumber = Callable[[str], int]
 """Returns the style number of a colour role."""
@@ -35,10 +35,10 @@ class Lanes:
     scale: LinearScale = field(default_factory=LinearScale)
     writes: bool = True
     """Whether the lane of acknowledged writes is drawn."""
-    _view: object = None
+    _last_view_key: object = None
 
     def reset_scale(self) -> None:
-        self._view = None
+        self._last_view_key = None
 
     def rows(
         self,
@@ -59,7 +59,7 @@ class Lanes:
         if reads and history.reads.has_reads:
             lines.append((fit_label("reads", labels), *reads_lane(grid, history.reads)))
         lines.append((fit_label("term", labels), *_term_line(grid, history, names)))
-        return [_row(label, cells, roles, number, cursor) for label, cells, roles in lines]
+        return [_styled_lane_row(label, cells, roles, number, cursor) for label, cells, roles in lines]
 
     def _writes_lane(self, grid: Grid, axis: TimeAxis, history: History) -> tuple[list[str], list[str]]:
         counts = history.acks_per_cell(grid.start, grid.cell_s, grid.cells)
@@ -69,16 +69,16 @@ class Lanes:
             part = (axis.now - grid.start) / grid.cell_s - current
             counts[current] = counts[current] / part if part > 0.4 else 0.0
         rate = max(counts, default=0.0) / grid.cell_s
-        if axis.view_key != self._view:
-            self._view = axis.view_key
+        if axis.view_key != self._last_view_key:
+            self._last_view_key = axis.view_key
             self.scale.reset()
         top = self.scale.fit(rate, 10, axis.now) * grid.cell_s
         cells = [_BLOCKS[min(math.ceil(count / top * 8 - 1e-9), 8)] if count > 0 else " " for count in counts]
         roles = ["good"] * grid.cells
-        _mark_unprobed(cells, roles, grid, history.first, axis.now)
+        _mark_cells_without_writes(cells, roles, grid, history.first, axis.now)
         outages = history.account.outages(grid.start, grid.end, axis.now)
         for outage in outages:
-            _shade(cells, roles, *_outage_cells(grid, outage))
+            _shade_downtime(cells, roles, *_outage_cells(grid, outage))
         for outage in outages:
             text, at = _outage_label(grid, outage)
             # Reversed, so that the window looks like one solid block, blanks included.
@@ -102,7 +102,7 @@ def fit_label(text: str, width: int) -> str:
     return shown.ljust(width)
 
 
-def _row(label: str, cells: list[str], roles: list[str], number: StyleNumber, cursor: int | None) -> Row:
+def _styled_lane_row(label: str, cells: list[str], roles: list[str], number: StyleNumber, cursor: int | None) -> Row:
     solid = None
     if cursor is not None and 0 <= cursor < len(cells):
         if cells[cursor] == " ":
@@ -153,12 +153,12 @@ def _outage_cells(grid: Grid, outage: Outage) -> tuple[int, int]:
     return max(first, 0), min(after, grid.cells)
 
 
-def _shade(cells: list[str], roles: list[str], first: int, after: int) -> None:
+def _shade_downtime(cells: list[str], roles: list[str], first: int, after: int) -> None:
     for cell in range(first, after):
         cells[cell], roles[cell] = "▒", "band"
 
 
-def _mark_unprobed(cells: list[str], roles: list[str], grid: Grid, first: float | None, now: float) -> None:
+def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, first: float | None, now: float) -> None:
     """Mark the cells in which no write was sent: they must look neither like an outage nor like success. An idle
     cluster is probed once a second, so one acknowledgement covers the cells up to the next."""
     if first is None:
@@ -173,12 +173,12 @@ def _mark_unprobed(cells: list[str], roles: list[str], grid: Grid, first: float 
         elif last is not None and cell - last < probe_cells:
             cells[cell] = _BLOCKS[1]
         else:
-            cells[cell], roles[cell] = UNPROBED_GLYPH, "dim"
+            cells[cell], roles[cell] = NO_WRITES_SENT_GLYPH, "dim"
             silent.append(cell)
     for start, after in adjacent_ranges(silent):
-        at = (start + after - len(UNPROBED_TEXT)) // 2
-        if after - start >= len(UNPROBED_TEXT) + 2:
-            cells[at : at + len(UNPROBED_TEXT)] = UNPROBED_TEXT
+        at = (start + after - len(NO_WRITES_SENT_TEXT)) // 2
+        if after - start >= len(NO_WRITES_SENT_TEXT) + 2:
+            cells[at : at + len(NO_WRITES_SENT_TEXT)] = NO_WRITES_SENT_TEXT
 
 
 def _outage_label(grid: Grid, outage: Outage) -> tuple[str, int]:

@@ -63,14 +63,14 @@ class ChartRenderer:
         self._child: _Child | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self._last_id = 0
-        self._sent: dict[int, _Request] = {}
+        self._in_flight_by_id: dict[int, _Request] = {}
         self._waiting: dict[str, _Request] = {}
         self._last_start = -1e9
-        self._timer: asyncio.TimerHandle | None = None
+        self._restart_timer: asyncio.TimerHandle | None = None
         self._watchdog: asyncio.TimerHandle | None = None
         self._batch: _Batch | None = None
         self._closed = False
-        self._deaths = 0
+        self._consecutive_crashes = 0
         self.start_count = 0
 
     @property
@@ -79,21 +79,21 @@ class ChartRenderer:
 
     @property
     def idle(self) -> bool:
-        return not self._sent and not self._waiting
+        return not self._in_flight_by_id and not self._waiting
 
     def request(self, key: str, spec: GraphSpec, on_drawn: OnDrawn, *, deaths: int = 0) -> None:
         """Request a graph for the widget ``key``; ``on_drawn`` gets its rows later, on this loop."""
         if self._closed:
             return
         request = self._waiting[key] = _Request(key, spec, on_drawn, deaths)
-        if any(sent.key == key for sent in self._sent.values()):
+        if any(sent.key == key for sent in self._in_flight_by_id.values()):
             return
         if self._child is None:
             self._spawn_when_due()
         if self._child is not None:
             del self._waiting[key]
             self._last_id += 1
-            self._sent[self._last_id] = request
+            self._in_flight_by_id[self._last_id] = request
             self._child.pipe.send(DrawGraph(self._last_id, msgspec.Raw(msgspec.json.encode(spec))))
             self._reset_watchdog()
 
@@ -127,8 +127,8 @@ class ChartRenderer:
         for request, _rows in self._batch.drawn if self._batch is not None else ():
             if request.key == key:
                 request.on_drawn = _discard
-        for number in [number for number, request in self._sent.items() if request.key == key]:
-            self._sent[number].on_drawn = _discard
+        for number in [number for number, request in self._in_flight_by_id.items() if request.key == key]:
+            self._in_flight_by_id[number].on_drawn = _discard
 
     def start(self) -> None:
         """Start the child now, so that the first graph does not have to wait for it. Needs a running loop."""
@@ -139,24 +139,24 @@ class ChartRenderer:
         """End the child and take no more requests. Returns within a moment; may be called again."""
         self._closed = True
         together, self._batch = self._batch, None
-        for timer in (self._timer, self._watchdog, None if together is None else together.timer):
+        for timer in (self._restart_timer, self._watchdog, None if together is None else together.timer):
             if timer is not None:
                 timer.cancel()
         self._waiting.clear()
-        self._sent.clear()
+        self._in_flight_by_id.clear()
         self._drop_child()
 
     def _spawn_when_due(self) -> None:
         # A renderer that keeps dying is only retried now and then.
-        restart_gap_s = self._restart_gap_s * 2 ** min(self._deaths, 4)
+        restart_gap_s = self._restart_gap_s * 2 ** min(self._consecutive_crashes, 4)
         left = self._last_start + restart_gap_s - time.monotonic()
         if left <= 0:
             self._spawn()
-        elif self._timer is None and self._loop is not None:
-            self._timer = self._loop.call_later(left, self._retry)
+        elif self._restart_timer is None and self._loop is not None:
+            self._restart_timer = self._loop.call_later(left, self._retry)
 
     def _retry(self) -> None:
-        self._timer = None
+        self._restart_timer = None
         if self._closed:
             return
         if self._child is None:
@@ -169,8 +169,8 @@ class ChartRenderer:
         try:
             process = start(RENDERER_MODULE, command=self._command)
         except OSError as error:
-            self._deaths += 1
-            self._notice(f"the graph renderer can't be started: {error.strerror or error}")
+            self._consecutive_crashes += 1
+            self._notify_user(f"the graph renderer can't be started: {error.strerror or error}")
             return
         assert process.stdin is not None
         assert process.stdout is not None
@@ -182,13 +182,13 @@ class ChartRenderer:
         self.start_count += 1
 
     def _on_response(self, message: GraphDrawn | GraphNotDrawn) -> None:
-        request = self._sent.pop(message.id, None)
+        request = self._in_flight_by_id.pop(message.id, None)
         if request is None:
             return
         self._reset_watchdog()
-        self._deaths = 0
+        self._consecutive_crashes = 0
         if isinstance(message, GraphNotDrawn):
-            self._notice(f"a graph could not be drawn: {message.error}")
+            self._notify_user(f"a graph could not be drawn: {message.error}")
         elif self._batch is not None:
             self._batch.drawn.append((request, message.rows))
         else:
@@ -203,25 +203,25 @@ class ChartRenderer:
         if self._watchdog is not None:
             self._watchdog.cancel()
             self._watchdog = None
-        if self._sent and self._loop is not None:
+        if self._in_flight_by_id and self._loop is not None:
             self._watchdog = self._loop.call_later(RESPONSE_TIMEOUT_S, self._on_child_lost)
 
     def _on_child_lost(self) -> None:
         """Resend the requests in progress to a new child, except those during which two children have died."""
         self._drop_child()
-        for number in sorted(self._sent):
-            request = self._sent[number]
+        for number in sorted(self._in_flight_by_id):
+            request = self._in_flight_by_id[number]
             request.deaths += 1
             if request.deaths < 2:
                 self._waiting.setdefault(request.key, request)
-        self._sent.clear()
+        self._in_flight_by_id.clear()
         if self._closed:
             return
-        self._deaths += 1
-        if self._deaths == 1:
-            self._notice("graph renderer restarted")
-        elif self._deaths == 3:
-            self._notice("no graphs: their renderer ended three times without drawing one")
+        self._consecutive_crashes += 1
+        if self._consecutive_crashes == 1:
+            self._notify_user("graph renderer restarted")
+        elif self._consecutive_crashes == 3:
+            self._notify_user("no graphs: their renderer ended three times without drawing one")
         self._send_waiting()
 
     def _drop_child(self) -> None:
@@ -231,7 +231,7 @@ class ChartRenderer:
             # without a grace period: it has nothing to save, and the TUI must not wait
             child.process.end(0.0)
 
-    def _notice(self, text: str) -> None:
+    def _notify_user(self, text: str) -> None:
         if self._on_notice is not None:
             self._on_notice(text)
 

@@ -39,21 +39,21 @@ class LinearScale:
 
     shrink_after_s: float = 8.0
     top: float = 0.0
-    _small_since: float | None = None
+    _oversized_since: float | None = None
 
     def reset(self) -> None:
-        self.top, self._small_since = 0.0, None
+        self.top, self._oversized_since = 0.0, None
 
     def fit(self, highest: float, max_steps: int, now: float) -> float:
         wanted, _ = linear_top(highest, max_steps)
         if wanted >= self.top or self.top == 0:
-            self.top, self._small_since = wanted, None
+            self.top, self._oversized_since = wanted, None
         elif wanted > 0.7 * self.top:
-            self._small_since = None
-        elif self._small_since is None or now < self._small_since:
-            self._small_since = now
-        elif now - self._small_since >= self.shrink_after_s:
-            self.top, self._small_since = wanted, None
+            self._oversized_since = None
+        elif self._oversized_since is None or now < self._oversized_since:
+            self._oversized_since = now
+        elif now - self._oversized_since >= self.shrink_after_s:
+            self.top, self._oversized_since = wanted, None
         return self.top
 
 
@@ -64,11 +64,11 @@ class LogScale:
     shrink_after_s: float = 8.0
     low: float = 0.0
     high: float = 0.0
-    _wide_since: float | None = None
+    _oversized_since: float | None = None
 
     def reset(self) -> None:
         self.low = self.high = 0.0
-        self._wide_since = None
+        self._oversized_since = None
 
     def fit(self, lowest: float, highest: float, now: float) -> tuple[float, float]:
         wanted = Axis.log_around((lowest, highest))
@@ -78,11 +78,11 @@ class LogScale:
         wider = (min(low, self.low), max(high, self.high))
         if wider != (self.low, self.high):
             self.low, self.high = wider
-            self._wide_since = None
+            self._oversized_since = None
         elif (low, high) == wider:
-            self._wide_since = None
-        elif self._wide_since is None or now < self._wide_since:
-            self._wide_since = now
-        elif now - self._wide_since >= self.shrink_after_s:
-            self.low, self.high, self._wide_since = low, high, None
+            self._oversized_since = None
+        elif self._oversized_since is None or now < self._oversized_since:
+            self._oversized_since = now
+        elif now - self._oversized_since >= self.shrink_after_s:
+            self.low, self.high, self._oversized_since = low, high, None
         return self.low, self.high

@@ -19,8 +19,8 @@ class AckStore:
 
     def __init__(self) -> None:
         self._slots: dict[int, array[int]] = {}
-        self._seconds: dict[int, int] = {}
-        self._tens: dict[int, int] = {}
+        self._counts_per_second: dict[int, int] = {}
+        self._counts_per_ten_seconds: dict[int, int] = {}
 
     def add(self, start: float, count: int) -> None:
         slot = round(start / SLOT_S)
@@ -34,25 +34,34 @@ class AckStore:
 
     def _merge_oldest(self) -> None:
         for second in sorted(self._slots)[:60]:
-            self._seconds[second] = self._seconds.get(second, 0) + sum(self._slots.pop(second))
-        if len(self._seconds) > self.MAX_SECONDS:
-            for second in sorted(self._seconds)[:600]:
-                self._tens[second // 10] = self._tens.get(second // 10, 0) + self._seconds.pop(second)
-        if len(self._tens) > self.MAX_TENS:
-            for ten in sorted(self._tens)[:360]:
-                del self._tens[ten]
+            self._counts_per_second[second] = self._counts_per_second.get(second, 0) + sum(self._slots.pop(second))
+        if len(self._counts_per_second) > self.MAX_SECONDS:
+            for second in sorted(self._counts_per_second)[:600]:
+                self._counts_per_ten_seconds[second // 10] = self._counts_per_ten_seconds.get(
+                    second // 10, 0
+                ) + self._counts_per_second.pop(second)
+        if len(self._counts_per_ten_seconds) > self.MAX_TENS:
+            for ten in sorted(self._counts_per_ten_seconds)[:360]:
+                del self._counts_per_ten_seconds[ten]
 
     def copy(self) -> AckStore:
         clone = AckStore()
         clone._slots = {second: slots[:] for second, slots in self._slots.items()}
-        clone._seconds, clone._tens = dict(self._seconds), dict(self._tens)
+        clone._counts_per_second, clone._counts_per_ten_seconds = (
+            dict(self._counts_per_second),
+            dict(self._counts_per_ten_seconds),
+        )
         return clone
 
     def total(self) -> int:
-        return sum(map(sum, self._slots.values())) + sum(self._seconds.values()) + sum(self._tens.values())
+        return (
+            sum(map(sum, self._slots.values()))
+            + sum(self._counts_per_second.values())
+            + sum(self._counts_per_ten_seconds.values())
+        )
 
     def __len__(self) -> int:
-        return len(self._slots) + len(self._seconds) + len(self._tens)
+        return len(self._slots) + len(self._counts_per_second) + len(self._counts_per_ten_seconds)
 
     def per_cell(self, start: float, width: float, cells: int) -> list[float]:
         """Return the count in each cell of ``width`` seconds from ``start``, splitting slots at cell edges."""
@@ -66,11 +75,11 @@ class AckStore:
                     if count:
                         _add_evenly(counts, (second + index * SLOT_S - start) / width, SLOT_S / width, count)
                 continue
-            total = sum(slots) if slots is not None else self._seconds.get(second, 0)
+            total = sum(slots) if slots is not None else self._counts_per_second.get(second, 0)
             if total:
                 _add_evenly(counts, (second - start) / width, 1 / width, total)
-            elif self._tens:
-                tenth = self._tens.get(second // 10, 0) / 10
+            elif self._counts_per_ten_seconds:
+                tenth = self._counts_per_ten_seconds.get(second // 10, 0) / 10
                 if tenth:
                     _add_evenly(counts, (second - start) / width, 1 / width, tenth)
         return counts

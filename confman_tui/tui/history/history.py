@@ -60,14 +60,14 @@ class History:
             case events.HealthChanged(health):
                 self.assessments.add(health)
             case events.FactObserved(fact):
-                self._note_start(fact.at)
+                self._update_earliest_time(fact.at)
             case events.SampleRecorded(scenario, sample):
-                self._note_start(sample.start)
+                self._update_earliest_time(sample.start)
                 self._samples.add(SecondsBucket.of(sample, WARMUP if sample.warmup else scenario))
             case events.WritesAcknowledged(counts):
                 for start, count in counts:
                     self._acks.add(start, count)
-                    self._note_start(start)
+                    self._update_earliest_time(start)
             case events.RegistersRead():
                 self.reads.add(event)
             case events.MetricsScraped(scrape):
@@ -91,12 +91,12 @@ class History:
 
     # Recording
 
-    def _note_start(self, at: float) -> None:
+    def _update_earliest_time(self, at: float) -> None:
         if self.first is None or at < self.first:
             self.first = at
 
     def _record_view(self, view: ClusterView) -> None:
-        self._note_start(view.at)
+        self._update_earliest_time(view.at)
         if set(self.nodes) != {node.node for node in view.nodes}:
             self.nodes = tuple(node.node for node in view.nodes)
         for node in view.nodes:

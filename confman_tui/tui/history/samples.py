@@ -32,14 +32,14 @@ class SampleStore:
     """(seconds per bucket, maximum buckets) for older samples: two hours, then a day."""
 
     def __init__(self) -> None:
-        self._fine: deque[SecondsBucket] = deque()
+        self._recent_seconds: deque[SecondsBucket] = deque()
         self._older: list[list[SecondsBucket]] = [[] for _ in self.TIERS]
 
     def add(self, bucket: SecondsBucket) -> None:
         """Append a bucket; buckets must come in time order."""
-        self._fine.append(bucket)
-        if len(self._fine) > self.FINE + 60:
-            chunk = [self._fine.popleft() for _ in range(60)]
+        self._recent_seconds.append(bucket)
+        if len(self._recent_seconds) > self.FINE + 60:
+            chunk = [self._recent_seconds.popleft() for _ in range(60)]
             self._merge_into_tier(0, chunk)
 
     def _merge_into_tier(self, tier: int, chunk: list[SecondsBucket]) -> None:
@@ -54,27 +54,27 @@ class SampleStore:
 
     def copy(self) -> SampleStore:
         retained = SampleStore()
-        retained._fine = self._fine.copy()
+        retained._recent_seconds = self._recent_seconds.copy()
         retained._older = [list(tier) for tier in self._older]
         return retained
 
     def __iter__(self) -> Iterator[SecondsBucket]:
         for tier in reversed(self._older):
             yield from tier
-        yield from self._fine
+        yield from self._recent_seconds
 
     def __len__(self) -> int:
-        return len(self._fine) + sum(map(len, self._older))
+        return len(self._recent_seconds) + sum(map(len, self._older))
 
     def between(self, start: float, end: float) -> list[SecondsBucket]:
         found: list[SecondsBucket] = []
-        for bucket in reversed(self._fine):
+        for bucket in reversed(self._recent_seconds):
             if bucket.end <= start:
                 break
             if bucket.start < end:
                 found.append(bucket)
         found.reverse()
-        if self._fine and self._fine[0].start > start:
+        if self._recent_seconds and self._recent_seconds[0].start > start:
             older = [bucket for tier in reversed(self._older) for bucket in tier if start < bucket.end]
             found = [bucket for bucket in older if bucket.start < end] + found
         return found

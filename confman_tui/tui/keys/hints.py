@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.session.events import Phase
 from confman_tui.tui.keys.availability import KeyContext, why_unavailable
-from confman_tui.tui.keys.table import ACTIONS, LIVE, RUN_PREFIX, Action, KeyTable, shown_key
+from confman_tui.tui.keys.table import ACTIONS, DASHBOARD_KEYS, RUN_PREFIX, Action, KeyTable, shown_key
 from confman_tui.tui.node_names import name_of
 
 WhyNot = Callable[[str, KeyContext], str | None]
@@ -44,7 +44,7 @@ class KeyHint:
 
 
 def hints(
-    context: KeyContext, keymap: Mapping[str, str], table: KeyTable = LIVE, why_not: WhyNot = why_unavailable
+    context: KeyContext, keymap: Mapping[str, str], table: KeyTable = DASHBOARD_KEYS, why_not: WhyNot = why_unavailable
 ) -> tuple[KeyHint, ...]:
     grouped = {action: ids for ids, _ in table.groups for action in ids}
     caption = dict(table.groups)
@@ -78,7 +78,7 @@ def hints(
     return tuple(offered)
 
 
-def start_keys(keymap: Mapping[str, str], unsupported: Sequence[str] = ()) -> str:
+def scenario_keys_text(keymap: Mapping[str, str], unsupported: Sequence[str] = ()) -> str:
     runs = [action.id for action in ACTIONS if action.id.startswith(RUN_PREFIX)]
     return _join_keys([shown_key(one, keymap) for one in runs if one.removeprefix(RUN_PREFIX) not in unsupported])
 

@@ -24,7 +24,7 @@ def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
         if action not in BY_ID:
             known = ", ".join(sorted(BY_ID))
             raise UsageError(f"keys: the action {clean(action, 40)!r} is not known; known are {known}")
-        for key in _split(keys):
+        for key in _split_key_list(keys):
             if not _is_valid_key(key):
                 raise UsageError(
                     f"keys: {action} = {clean(keys, 40)!r}: there is no key {clean(key, 40)!r}; "
@@ -32,7 +32,7 @@ def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
                 )
     taken: dict[str, str] = {}
     for own, keys in keymap.items():
-        for key in _split(keys):
+        for key in _split_key_list(keys):
             other = taken.setdefault(_canonical_name(key), own)
             if other != own and {other, own} != KEY_SHARING_ACTIONS:
                 raise UsageError(f"keys: {other} and {own} share the key {clean(key, 40)!r}; each needs its own")
@@ -40,7 +40,7 @@ def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
     return {**{one.id: "" for one in ACTIONS if one.id not in free}, **keymap}
 
 
-def _split(keys: str) -> list[str]:
+def _split_key_list(keys: str) -> list[str]:
     return [key.strip() for key in keys.split(",")] if keys != "," else [keys]
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from confman_tui.settings.scenarios import CATALOGUE, WORKLOAD_KEY, Scenario
+from confman_tui.settings.scenarios import CATALOGUE, WORKLOAD_HOTKEY, Scenario
 from confman_tui.settings.workload import OperationKind
 
 RUN_PREFIX = "run."
@@ -60,7 +60,7 @@ def _run_action(scenario: Scenario) -> Action:
 ACTIONS: tuple[Action, ...] = (
     *(_run_action(scenario) for scenario in CATALOGUE),
     Action(
-        "workload", WORKLOAD_KEY, "workload", "Run the --workload file or, without one, choose a preset", "Load", 13
+        "workload", WORKLOAD_HOTKEY, "workload", "Run the --workload file or, without one, choose a preset", "Load", 13
     ),
     Action("suite", "a", "all", "Run the default scenarios in turn", "Load", 2),
     Action("stop", "s", "stop", "Stop the run, waiting for requests in flight", "Load", 0),
@@ -120,7 +120,7 @@ GROUPS: tuple[tuple[tuple[str, ...], str], ...] = (
     (("back", "forward"), "time"),
 )
 
-_DISPLAY = {
+_KEY_SYMBOLS = {
     "question_mark": "?",
     "escape": "esc",
     "plus": "+",
@@ -152,7 +152,7 @@ class KeyTable:
         return "" if known is None else display(keymap.get(action, known.key))
 
 
-LIVE = KeyTable(ACTIONS, GROUPS)
+DASHBOARD_KEYS = KeyTable(ACTIONS, GROUPS)
 
 
 def with_locustfiles(files: Iterable[Scenario], keymap: Mapping[str, str]) -> KeyTable:
@@ -171,7 +171,7 @@ def display(key: str) -> str:
     if not key:
         return "–"
     first = key.split(",")[0].strip()
-    return _DISPLAY.get(first, first.upper() if first[0] == "f" and first[1:].isdigit() else first)
+    return _KEY_SYMBOLS.get(first, first.upper() if first[0] == "f" and first[1:].isdigit() else first)
 
 
 def shown_key(action: str, keymap: Mapping[str, str]) -> str:

@@ -29,9 +29,9 @@ MAX_FRAMES = 1_200
 """Drawing this many frames takes about two minutes."""
 MAX_BYTES = 64 << 20
 """A larger recording ends early."""
-STEP_S, CLOSE_STEP_S = 1.0, 0.25
+STEP_S, NEAR_MARK_STEP_S = 1.0, 0.25
 """Seconds between frames: normally, and near a fault or an election."""
-BEFORE_S, AFTER_S = 1.0, 6.0
+NEAR_MARK_BEFORE_S, NEAR_MARK_AFTER_S = 1.0, 6.0
 """Seconds around a fault or an election that count as near."""
 GRAPH_TIMEOUT_S = 5.0
 _FRAMES_PER_LOG_LINE = 50
@@ -72,7 +72,7 @@ def frame_times(start: float, end: float, marks: Sequence[Bookmark], max_frames:
         found = sorted(
             {
                 *_regular_times(start, end, STEP_S * scale),
-                *_times_near_marks(start, end, marks, CLOSE_STEP_S * scale),
+                *_times_near_marks(start, end, marks, NEAR_MARK_STEP_S * scale),
                 end,
             }
         )
@@ -87,8 +87,8 @@ def _regular_times(start: float, end: float, step: float) -> Iterator[float]:
 
 def _times_near_marks(start: float, end: float, marks: Sequence[Bookmark], step: float) -> Iterator[float]:
     for mark in marks:
-        first = max(0, int((mark.at - BEFORE_S - start) / step))
-        last = int((min(mark.at + AFTER_S, end) - start) / step)
+        first = max(0, int((mark.at - NEAR_MARK_BEFORE_S - start) / step))
+        last = int((min(mark.at + NEAR_MARK_AFTER_S, end) - start) / step)
         yield from (start + number * step for number in range(first, last + 1))
 
 

@@ -11,7 +11,7 @@ from confman_tui.cluster.elections import Election
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, Event, FaultCaused
 from confman_tui.tui.charts.axis import TimeWindow
-from confman_tui.tui.election_card import text as election_text
+from confman_tui.tui.election_card import election_summary_text as election_text
 from confman_tui.tui.history.history import History
 from confman_tui.tui.state import updates
 from confman_tui.tui.state.event_log import fault_text

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from confman_tui.tui.keys.table import BY_ID, Action, KeyTable
 
-STEP_S = 5.0
+SEEK_STEP_S = 5.0
 _VIEW_ACTIONS = (
     *("details", "rounds", "series", "graphs", "zoom_in", "zoom_out", "filter", "copy", "picture", "theme"),
     *("percentiles", "members", "palette", "help"),
@@ -15,8 +15,8 @@ _VIEW_ACTIONS = (
 
 _PLAYBACK_ACTIONS = (
     Action("replay.pause", "space", "pause", "Pause the replay; press again to resume", "Replay", 0, "replay_pause"),
-    Action("replay.back", "left", "5 s", "Go back by 5 s", "Replay", 1, f"replay_by({-STEP_S})"),
-    Action("replay.forward", "right", "5 s", "Go forward by 5 s", "Replay", 1, f"replay_by({STEP_S})"),
+    Action("replay.back", "left", "5 s", "Go back by 5 s", "Replay", 1, f"replay_by({-SEEK_STEP_S})"),
+    Action("replay.forward", "right", "5 s", "Go forward by 5 s", "Replay", 1, f"replay_by({SEEK_STEP_S})"),
     Action(
         "replay.slower", "less_than_sign", "speed", "Half the speed, down to 0.25 ×", "Replay", 2, "replay_speed(-1)"
     ),

@@ -20,7 +20,7 @@ from confman_tui.results.store.loader import OpenedRun
 from confman_tui.results.store.run_store import StoredRun
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.election_card import bars, cause
+from confman_tui.tui.election_card import bars_on_common_scale, cause
 from confman_tui.tui.run_history.reading import ComparedRuns
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
@@ -81,7 +81,7 @@ class ComparisonDialog(ResultDialog):
             for word, found in elections.items()
             if len(found) > MAX_ELECTIONS_PER_SIDE
         ]
-        self.write("rest", partial(bars, shown), Table("", (), (), more))
+        self.write("rest", partial(bars_on_common_scale, shown), Table("", (), (), more))
 
 
 def _elections_of(runs: Sequence[OpenedRun]) -> list[tuple[Election, dict[str, str]]]:

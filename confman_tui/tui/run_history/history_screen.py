@@ -58,7 +58,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         super().__init__()
         self._store = store
         self._renderer = renderer
-        self._host = host
+        self._app_callbacks = host
         self._rows: tuple[RunRow, ...] = ()
         self._marked: list[str] = []
         self._expanded_series: set[str] = set()
@@ -95,7 +95,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._show(follow_far=True)
         for problem in found_now.problems:
             if problem not in self._reported_problems:
-                self._host.toast(problem, "warning")
+                self._app_callbacks.toast(problem, "warning")
         self._reported_problems = found_now.problems
 
     def _run_toasting_errors(self, work: Awaitable[None], group: str) -> None:
@@ -103,19 +103,19 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             try:
                 await work
             except UsageError as error:
-                self._host.toast(str(error), "error")
+                self._app_callbacks.toast(str(error), "error")
             except Exception as error:
                 # only this piece of work fails: the screen and any run continue
-                self._host.toast(f"That failed: {type(error).__name__}: {error}", "error")
+                self._app_callbacks.toast(f"That failed: {type(error).__name__}: {error}", "error")
             finally:
                 self._show_keys()
 
         self.run_worker(guarded(), group=f"runs {group}", exclusive=True, exit_on_error=False)
 
     def _check_readable(self) -> bool:
-        reason = self._host.why_unreadable()
+        reason = self._app_callbacks.why_unreadable()
         if reason is not None:
-            self._host.toast(reason, "warning")
+            self._app_callbacks.toast(reason, "warning")
         return reason is None
 
     # -- showing --------------------------------------------------------------------------------------------------
@@ -183,7 +183,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def _run_or_toast(self, row: RunRow) -> StoredRun | None:
         if row.manifest is None:
-            self._host.toast(row.damage or f"{row.id} can't be read", "error")
+            self._app_callbacks.toast(row.damage or f"{row.id} can't be read", "error")
             return None
         return StoredRun(row.manifest, self._store.folder / row.id)
 
@@ -195,7 +195,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
         async def work() -> None:
             run = await on_thread(lambda: reading.load_run(stored), "saved run")
-            doing = SavedRunActions(self._write_report, self._host.replay)
+            doing = SavedRunActions(self._write_report, self._app_callbacks.replay)
             self.app.push_screen(dialog_for(run, self._renderer, doing))
 
         self._run_toasting_errors(work(), "open")
@@ -241,7 +241,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             chosen.append(cursor)
         if len(chosen) != 2:
             many = f"{len(chosen)} runs are marked" if len(chosen) > 2 else "space marks a run"
-            self._host.toast(f"Two runs are compared: {many}.", "warning")
+            self._app_callbacks.toast(f"Two runs are compared: {many}.", "warning")
             return
         pair = [self._run_or_toast(row) for row in sorted(chosen, key=lambda row: row.started)]
         before, after = pair
@@ -261,7 +261,9 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         if stored is None:
             return
         if stored.manifest.newer:  # fields that this version does not know would be lost
-            self._host.toast("A newer version of this program wrote the run: only that can label it.", "warning")
+            self._app_callbacks.toast(
+                "A newer version of this program wrote the run: only that can label it.", "warning"
+            )
             return
 
         def on_chosen(text: str | None) -> None:
@@ -300,7 +302,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
         async def work() -> None:
             path = await on_thread(lambda: reading.save_report(self._store, runs, comparison), "report")
-            self._host.toast(f"Report written: {path}", "information")
+            self._app_callbacks.toast(f"Report written: {path}", "information")
 
         self._run_toasting_errors(work(), "report")
 
@@ -308,7 +310,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         row = self.table.at_cursor
         stored = self._run_or_toast(row) if row is not None else None
         if stored is not None:
-            self._host.replay(stored)
+            self._app_callbacks.replay(stored)
 
     def action_help(self) -> None:
         self.app.push_screen(HelpDialog(lambda action: keys.RUNS.shown_key(action, {}), keys.RUNS))

@@ -9,7 +9,7 @@ from enum import StrEnum
 
 from rich.cells import cell_len
 
-from confman_tui.results.store.families import folded_steps, step_value, steps_text
+from confman_tui.results.store.families import collapsed_steps, step_count_text, step_value
 from confman_tui.results.store.listing import METRIC_COLUMNS
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.verdict import STOPPED_IN_WARMUP, State, label_of
@@ -249,7 +249,7 @@ def filter_rows(rows: Sequence[RunRow], text: str) -> list[RunRow]:
 
 def with_steps_folded(rows: Sequence[RunRow], opened: Collection[str]) -> list[RunRow]:
     """Return the rows with each series collapsed into one row, or followed by its steps if it is in ``opened``."""
-    by_id, folded = {row.id: row for row in rows}, folded_steps(row.manifest for row in rows if row.manifest)
+    by_id, folded = {row.id: row for row in rows}, collapsed_steps(row.manifest for row in rows if row.manifest)
     hidden = {step.id for steps in folded.values() for step in steps}
     shown = []
     for row in (row for row in rows if row.id not in hidden):
@@ -272,7 +272,7 @@ def details_line(row: RunRow) -> str:
     run = row.manifest
     if run is None:
         return clean(row.damage or f"{row.id} can't be read", 400)
-    pieces = [steps_text(run, row.steps) if row.steps else "", run.label, run.cluster.name]
+    pieces = [step_count_text(run, row.steps) if row.steps else "", run.label, run.cluster.name]
     metrics = run.figures
     if metrics.elections:
         pieces.append("1 election" if metrics.elections == 1 else f"{metrics.elections} elections")

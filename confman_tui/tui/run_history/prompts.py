@@ -25,13 +25,13 @@ class LabelDialog(AskDialog[str]):
     def __init__(self, run: str, present: str) -> None:
         super().__init__()
         self._run = run
-        self._present = present
+        self._current_label = present
 
     def compose(self) -> ComposeResult:
         with Box("label", "enter · esc"):
             yield Static(clean(self._run, 200), markup=False)
             yield Static("Runs of one label are compared together. Without a text the run has none.", markup=False)
-            yield from self.field("label", clean(self._present, MAX_LABEL_LENGTH), "")
+            yield from self.field("label", clean(self._current_label, MAX_LABEL_LENGTH), "")
             yield from self.buttons()
 
     def on_mount(self) -> None:

@@ -22,7 +22,7 @@ from confman_tui.results.store import listing
 from confman_tui.results.store.loader import OpenedRun
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import StoredRun
-from confman_tui.results.tables.health_tables import members_table, seen_findings_table
+from confman_tui.results.tables.health_tables import findings_history_table, members_table
 from confman_tui.results.tables.model import NO_TABLE
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.settings.scenarios import CATALOGUE
@@ -190,7 +190,7 @@ class OpenedWatch(OpenedScenario):
             text += f" · {watch_headline(account.watched, manifest.ended or view.at)}"
         record = account.watched.health
         members = members_table(record.latest, "Members at the end") if record.latest is not None else NO_TABLE
-        self.write("verdict", text_block((text, "plain")), members, seen_findings_table(record))
+        self.write("verdict", text_block((text, "plain")), members, findings_history_table(record))
         self.write("figures", *(partial(card, one, self._names) for one in account.elections[-MAX_ELECTION_CARDS:]))
         self.write("rest", listing.run_details_table(stored))
 

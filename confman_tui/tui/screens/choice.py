@@ -24,19 +24,19 @@ class ChoiceDialog(Dialog[Choice], Generic[Choice]):
     def __init__(self, title: str, about: str, choices: tuple[tuple[str, Choice], ...], present: int = 0) -> None:
         super().__init__()
         self._title = title
-        self._about = about
+        self._description = about
         self._choices = choices
-        self._present = present
+        self._initial_index = present
 
     def compose(self) -> ComposeResult:
         with Box(self._title, "↑ ↓ enter · esc"):
-            if self._about:
-                yield Static(Content(clean(self._about, 400)), markup=False)
+            if self._description:
+                yield Static(Content(clean(self._description, 400)), markup=False)
             yield OptionList(*(Option(Content(label)) for label, _ in self._choices))
 
     def on_mount(self) -> None:
         options = self.query_one(OptionList)
-        options.highlighted = self._present
+        options.highlighted = self._initial_index
         options.focus()
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:

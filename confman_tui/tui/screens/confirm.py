@@ -26,20 +26,20 @@ class ConfirmDialog(Dialog[bool]):
     def __init__(self, title: str, facts: tuple[str, ...], warning: str, yes: str, *, q_is_yes: bool = False) -> None:
         super().__init__()
         self._title = title
-        self._facts = facts
+        self._message_lines = facts
         self._warning = warning
-        self._yes = yes
+        self._confirm_label = yes
         self._q_is_yes = q_is_yes
 
     def compose(self) -> ComposeResult:
         look = self.look
         with Box(self._title, "y · n · esc"):
-            for fact in self._facts:
+            for fact in self._message_lines:
                 yield Static(Content.assemble((clean(fact, 600), look.text)), markup=False)
             if self._warning:
                 yield Static(Content.assemble((f"▲ {clean(self._warning, 600)}", f"bold {look.warn}")), markup=False)
             with Container(classes="buttons"):
-                yield Button(f"y  {self._yes}", id="yes", variant="warning", compact=True)
+                yield Button(f"y  {self._confirm_label}", id="yes", variant="warning", compact=True)
                 yield Button("n  no", id="no", compact=True)
 
     def on_mount(self) -> None:

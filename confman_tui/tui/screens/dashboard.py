@@ -70,7 +70,7 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     def __init__(self, window: TimeWindow, renderer: ChartRenderer, state: UiState, start_keys: str) -> None:
         super().__init__()
-        self._scenarios = len(state.rows)
+        self._scenario_count = len(state.rows)
         self._unsupported: tuple[str, ...] = ()
         self._read_only = state.watched is not None
         self.header = Header(id="header")
@@ -89,7 +89,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             renderer, empty_text="no heartbeat round or WAL fsync reported", id="heartbeats"
         )
         self._stream_graphs = (WatchGraph(renderer, id="watches"), LeaseGraph(renderer, id="leases"))
-        self._streaming = (False, False)
+        self._has_watchers_and_leases = (False, False)
         self.table = ScenarioTable(id="table")
         self.log_pane = EventLogPane(id="log")
         self.running_row = RunningRow(start_keys, id="running")
@@ -103,7 +103,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._member_rows = 0
         self._time_graphs = (*self.vitals, self.throughput, self.latency, self.heartbeats, *self._stream_graphs)
         self._graphs = Container(*self._time_graphs, self.histogram, id="graphs")
-        self._bottom = Container(self.table, self.log_pane, id="bottom")
+        self._table_and_log = Container(self.table, self.log_pane, id="bottom")
         self.plan: Plan | None = None
         self._shown_nodes: tuple[str, ...] = ()
         self._is_offline = False
@@ -125,7 +125,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         yield self.threshold_row
         yield self._graphs
         yield self.elections
-        yield self._bottom
+        yield self._table_and_log
         yield self.offline
         yield self.running_row
         yield self.last_event
@@ -157,7 +157,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         if self._read_only:
             graphs, size = (*self._reported_vitals, *others), max(count, 1)
             return tuple(graphs[first : first + size] for first in range(0, len(graphs), size))
-        streams = tuple(compress(self._stream_graphs, self._streaming))
+        streams = tuple(compress(self._stream_graphs, self._has_watchers_and_leases))
         pages: list[tuple[TimeGraph, ...]] = [(self.throughput, graph) for graph in (*streams, *others)]
         if count < 2:
             pages = [(graph,) for graph in (*streams, self.throughput, *others)]
@@ -178,7 +178,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         return self.plan is not None and self.plan.graph_count > 0 and not self.plan.table and not self._read_only
 
     def selected(self, state: UiState) -> Row | None:
-        if self.table.display and self._bottom.display:
+        if self.table.display and self._table_and_log.display:
             return self.table.selected
         return running_or_last_row(state) if self.running_row.display else None
 
@@ -200,11 +200,11 @@ class Dashboard(ScreenUnderDialogs[None]):
     def lay_out(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:
         size = self.app.size
         width, height = width or size.width, height or size.height
-        wanted = plan(width, height, len(self._shown_nodes), self._scenarios)
+        wanted = plan(width, height, len(self._shown_nodes), self._scenario_count)
         if self._read_only:
             wanted = watch_plan(width, height, len(self._shown_nodes), self._member_rows)
         if self._has_drill_row:
-            larger = plan(width, height, len(self._shown_nodes), self._scenarios + 1)
+            larger = plan(width, height, len(self._shown_nodes), self._scenario_count + 1)
             # without room for another row, the drill's replaces the last one
             wanted = larger if larger.table else wanted
         if self._has_reads_lane:
@@ -253,18 +253,18 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._place_graphs(wanted, chosen)
         self.elections.display = wanted.elections > 0 and not away
         beside = wanted.log_beside
-        self._bottom.display = (wanted.table > 0 or wanted.log > 0) and not away
-        self._bottom.styles.height = max(wanted.table, wanted.log) if beside else wanted.table + wanted.log
+        self._table_and_log.display = (wanted.table > 0 or wanted.log > 0) and not away
+        self._table_and_log.styles.height = max(wanted.table, wanted.log) if beside else wanted.table + wanted.log
         # Toasts may cover old data on the left of lanes and graphs, but not the present, nor the log's line with the
         # same text.
-        self.set_class(self._graphs.display or self._bottom.display, "notes-left")
+        self.set_class(self._graphs.display or self._table_and_log.display, "notes-left")
         self.set_class(wanted.graphs_beside, "notes-narrow")
         under = wanted.keys + wanted.last_event + wanted.running
-        if self._bottom.display:
+        if self._table_and_log.display:
             under += max(wanted.table, wanted.log) if beside else wanted.table + wanted.log
         for rack in self.query("ToastRack"):
             rack.styles.margin = (0, 0, under, 0)
-        self._bottom.set_class(beside, "beside")
+        self._table_and_log.set_class(beside, "beside")
         self.table.display = wanted.table > 0
         self.log_pane.display = wanted.log > 0
         share, low, high = TABLE_SHARE
@@ -301,10 +301,10 @@ class Dashboard(ScreenUnderDialogs[None]):
             self._reported_vitals = tuple(
                 one for one in self.vitals if one in self._reported_vitals or one.vital.reported(health)
             )
-        self._scenarios = len(frame.state.supported_rows)
+        self._scenario_count = len(frame.state.supported_rows)
         if frame.state.unsupported != self._unsupported and not frame.state.replayed:
             self._unsupported = frame.state.unsupported
-            keys = self.running_row.start_keys = hints.start_keys(frame.state.keymap, self._unsupported)
+            keys = self.running_row.start_keys = hints.scenario_keys_text(frame.state.keymap, self._unsupported)
             self.throughput.idle_texts = short_menu(frame.state, keys), long_menu(frame.state)
         shape = (
             nodes,
@@ -316,10 +316,10 @@ class Dashboard(ScreenUnderDialogs[None]):
             metrics,
             self._member_rows,
             self._reported_vitals,
-            self._scenarios,
+            self._scenario_count,
         )
-        if frame.history.streaming != self._streaming:  # show their graph without a key press
-            self._streaming, self._chosen_page, self._layout_inputs = frame.history.streaming, None, None
+        if frame.history.streaming != self._has_watchers_and_leases:  # show their graph without a key press
+            self._has_watchers_and_leases, self._chosen_page, self._layout_inputs = frame.history.streaming, None, None
         if shape != self._layout_inputs:
             self._layout_inputs = shape
             (
@@ -341,7 +341,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             self.members.show(frame)
         if self.elections.display:
             self.elections.show(frame)
-        if self._bottom.display:
+        if self._table_and_log.display:
             if self.table.display:
                 self.table.show(frame)
             if self.log_pane.display:

@@ -78,7 +78,7 @@ class DetailsDialog(ResultDialog):
             used = GeneratorUseTotals()
             if row.sample is not None:
                 used.add(row.sample, row.generator)
-            generator = tables.generator_table(used.summary(), name, "Generator, last second")
+            generator = tables.resource_usage_table(used.summary(), name, "Generator, last second")
             generator = replace(generator, heading=(), rows=[one[:2] for one in generator.rows])
             failed = tables.failures_table(row.failed, row.error_texts, row.requests)
             operations = live_operations_table(
@@ -86,7 +86,7 @@ class DetailsDialog(ResultDialog):
             )
             return [_live_counts_table(row), operations, thresholds, generator], [
                 failed,
-                tables.node_shares_table(row.per_node, name),
+                tables.requests_per_node_table(row.per_node, name),
             ]
         outcome = result.outcome
         left: list[Block] = [
@@ -95,14 +95,14 @@ class DetailsDialog(ResultDialog):
             thresholds,
             tables.latency_table(result),
         ]
-        left += [tables.first_seconds_table(result), tables.spread_table(result)]
+        left += [tables.first_seconds_table(result), tables.repeat_statistics_table(result)]
         left += [text_block((comparison_line(result), "plain")), tables.verification_table(result.verification, name)]
         return left, [
             tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests),
             tables.nodes_table(result, name),
             incidents_table(incidents_of(result, name), outcome.started),
             *(partial(card, election, self._names) for election in result.elections),
-            tables.generator_table(result.generator, name),
+            tables.resource_usage_table(result.generator, name),
             Table.of_pairs("Files", *(("", file) for file in result.files), notes=result.remarks),
         ]
 

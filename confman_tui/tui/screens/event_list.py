@@ -34,7 +34,7 @@ class EventsDialog(Dialog[None]):
         self._clock = clock
         self._filter_key = filter_key
         self._topic: Topic | None = None
-        self._shown: tuple[int, Topic | None, int] | None = None
+        self._last_drawn_inputs: tuple[int, Topic | None, int] | None = None
 
     def compose(self) -> ComposeResult:
         with Box("events", f"{self._filter_key} filter · {self.border_keys}", wide=True, id="events-box"):
@@ -59,10 +59,10 @@ class EventsDialog(Dialog[None]):
         box, text = self.query_one(Box), self.query_one("#events", Static)
         width = text.content_size.width
         stamp = (self._state.log.revision, self._topic, width)
-        reads_on = self._shown is not None and self._shown[1:] == stamp[1:] and box.scroll_y > 0
-        if width < 1 or stamp == self._shown or reads_on:
+        reads_on = self._last_drawn_inputs is not None and self._last_drawn_inputs[1:] == stamp[1:] and box.scroll_y > 0
+        if width < 1 or stamp == self._last_drawn_inputs or reads_on:
             return
-        self._shown = stamp
+        self._last_drawn_inputs = stamp
         entries = self._state.log.newest_first(self._topic)[:MAX_EVENTS]
         now, names = self._clock(), self._state.names
         lines = [

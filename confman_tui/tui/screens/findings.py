@@ -37,11 +37,14 @@ class CheckDialog(ResultDialog):
 
     def __init__(self, checked: Mapping[str, Sequence[Finding]], renderer: ChartRenderer) -> None:
         super().__init__(renderer)
-        self._checked = checked
+        self._findings_by_run_id = checked
 
     def compose(self) -> ComposeResult:
         with Box("checked again from the saved history", self.border_keys, wide=True, id="check-text"):
             yield Static(id="findings", markup=False)
 
     def show(self) -> None:
-        self.write("findings", *(block for run, found in self._checked.items() for block in finding_blocks(found, run)))
+        self.write(
+            "findings",
+            *(block for run, found in self._findings_by_run_id.items() for block in finding_blocks(found, run)),
+        )

@@ -13,8 +13,12 @@ from confman_tui.settings.fault_kinds import ROLLING_RESTART
 from confman_tui.tui.screens.dialog import Box, Dialog, Result
 from confman_tui.tui.screens.fault import FAULT_DESCRIPTIONS
 
-_ABOUT_ELECTION = "Each round injects this fault on the leader under write load, waits for a new leader and undoes it."
-_ABOUT_ROLLING = "Each round restarts one member under write load, and waits until it has caught up and votes."
+_ELECTION_DRILL_DESCRIPTION = (
+    "Each round injects this fault on the leader under write load, waits for a new leader and undoes it."
+)
+_ROLLING_RESTART_DESCRIPTION = (
+    "Each round restarts one member under write load, and waits until it has caught up and votes."
+)
 
 
 class AskDialog(Dialog[Result]):
@@ -67,7 +71,7 @@ class DrillDialog(AskDialog[tuple[str, int]]):
     def __init__(self, kinds: tuple[str, ...], present: str, rounds: int) -> None:
         super().__init__()
         self._kinds = kinds
-        self._present = present
+        self._initial_kind = present
         self._rounds = rounds
 
     def compose(self) -> ComposeResult:
@@ -80,12 +84,14 @@ class DrillDialog(AskDialog[tuple[str, int]]):
 
     def on_mount(self) -> None:
         faults = self.query_one(OptionList)
-        faults.highlighted = self._kinds.index(self._present) if self._present in self._kinds else 0
+        faults.highlighted = self._kinds.index(self._initial_kind) if self._initial_kind in self._kinds else 0
         faults.focus()
 
     def on_option_list_option_highlighted(self, event: OptionList.OptionHighlighted) -> None:
         rolling = self._kinds[event.option_index] == ROLLING_RESTART
-        self.query_one("#about", Static).update(_ABOUT_ROLLING if rolling else _ABOUT_ELECTION)
+        self.query_one("#about", Static).update(
+            _ROLLING_RESTART_DESCRIPTION if rolling else _ELECTION_DRILL_DESCRIPTION
+        )
         self.query_one(".field").visible = not rolling
 
     def read_form(self) -> tuple[str, int]:

@@ -16,7 +16,7 @@ from textual.widgets import Static
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import STATE_HELP, ThemeStyles
-from confman_tui.tui.keys.table import LIVE, KeyTable
+from confman_tui.tui.keys.table import DASHBOARD_KEYS, KeyTable
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.text import wrap
 
@@ -69,7 +69,7 @@ class HelpDialog(Dialog[None]):
         Binding("d", "app.manual", "Manual", show=False),
     ]
 
-    def __init__(self, shown_key: Callable[[str], str], table: KeyTable = LIVE) -> None:
+    def __init__(self, shown_key: Callable[[str], str], table: KeyTable = DASHBOARD_KEYS) -> None:
         super().__init__()
         self._shown_key = shown_key
         self._table = table
@@ -88,11 +88,11 @@ class HelpDialog(Dialog[None]):
         self.call_after_refresh(self._show)
 
     def _show(self) -> None:
-        for name, build in (("keys", self._keys), ("meanings", self._meanings)):
+        for name, build in (("keys", self._key_lines), ("meanings", self._glossary_lines)):
             pane = self.query_one(f"#help-{name}", Static)
             pane.update(Content("\n").join(build(pane.content_size.width or 60)))
 
-    def _keys(self, width: int) -> list[Content]:
+    def _key_lines(self, width: int) -> list[Content]:
         columns = _Columns(self.look, width, KEY_INDENT)
         section = ""
         for action in self._table.actions:
@@ -102,7 +102,7 @@ class HelpDialog(Dialog[None]):
             columns.entry(self._shown_key(action.id), action.help, self.look.strong)
         return columns.lines
 
-    def _meanings(self, width: int) -> list[Content]:
+    def _glossary_lines(self, width: int) -> list[Content]:
         columns = _Columns(self.look, width, MEANING_INDENT if width >= 56 else 16)
         columns.heading("Metrics")
         for name, meaning in _METRIC_HELP:

@@ -17,7 +17,7 @@ from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
 from confman_tui.tui.screens.choice import ChoiceDialog
 from confman_tui.tui.textual_hacks import CrashKeepingApp, ScreenUnderDialogs
 
-SECTIONS_WIDTH = 140
+MIN_WIDTH_FOR_CONTENTS = 140
 """In a terminal at least this wide, the table of contents is shown when the manual opens."""
 _TABLE = re.compile(r"^\| (?:flag|field|column) \|.*\n\|-.*\n((?:\|.*\n)+)", re.MULTILINE)
 
@@ -82,7 +82,7 @@ class ManualScreen(ScreenUnderDialogs[None], ModalScreen[None]):
         yield Footer(show_command_palette=False)
 
     async def on_mount(self) -> None:
-        self.viewer.show_table_of_contents = self.app.size.width >= SECTIONS_WIDTH
+        self.viewer.show_table_of_contents = self.app.size.width >= MIN_WIDTH_FOR_CONTENTS
         await self.viewer.go(self._first_topic)
 
     def action_topics(self) -> None:

@@ -30,10 +30,10 @@ class OverridesDialog(AskDialog[Settings]):
 
     def __init__(self, present: ConfigurationChanged) -> None:
         super().__init__()
-        self._present = present
+        self._current_config = present
 
     def compose(self) -> ComposeResult:
-        present = self._present
+        present = self._current_config
         users = ", ".join(map(str, present.user_steps)) or _number_text(present.users)
         rate = ", ".join(map(str, present.rate_steps)) or _number_text(present.rate)
         payload = ", ".join(map(_exact_size_text, present.payload_steps)) or _exact_size_text(present.payload_bytes)

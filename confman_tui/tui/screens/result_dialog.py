@@ -35,7 +35,7 @@ class ResultDialog(Dialog[None]):
     def __init__(self, renderer: ChartRenderer) -> None:
         super().__init__()
         self._renderer = renderer
-        self._shown: object = None
+        self._last_drawn_inputs: object = None
 
     def content_version(self) -> object:
         """Return a value that changes whenever the dialog must be filled again."""
@@ -54,8 +54,8 @@ class ResultDialog(Dialog[None]):
 
     def _update_if_changed(self) -> None:
         stamp = (self.content_version(), [text.size.width for text in self.query(Static)])
-        if stamp != self._shown and self.is_attached:
-            self._shown = stamp
+        if stamp != self._last_drawn_inputs and self.is_attached:
+            self._last_drawn_inputs = stamp
             self.show()
 
     def write(self, id: str, *blocks: Block) -> None:

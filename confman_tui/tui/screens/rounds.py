@@ -15,7 +15,7 @@ from confman_tui.results.graphs.of_rounds import round_graphs
 from confman_tui.results.tables.drill_table import recovery_table, rounds_table
 from confman_tui.results.tables.run_tables import verification_table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.election_card import bars
+from confman_tui.tui.election_card import bars_on_common_scale
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.findings import finding_blocks
@@ -59,5 +59,7 @@ class RoundsDialog(ResultDialog):
                 text_block((ended.verdict, "plain")),
             )
         conclusive = [(str(one.number), one.election) for one in done if one.judged and one.election is not None]
-        self.write("rounds", rounds_table(done, name), recovery_table(done, name), partial(bars, conclusive))
+        self.write(
+            "rounds", rounds_table(done, name), recovery_table(done, name), partial(bars_on_common_scale, conclusive)
+        )
         self.draw(round_graphs(done[-MAX_ROUND_GRAPHS:]))

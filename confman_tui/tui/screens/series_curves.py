@@ -13,7 +13,12 @@ from textual.widgets import Static
 from confman_tui.results.formatting import milliseconds
 from confman_tui.results.graphs.of_series import series_graphs
 from confman_tui.results.tables.model import Table
-from confman_tui.results.tables.series_table import noise_lines, series_metric_texts, steps_table, stopped_early_text
+from confman_tui.results.tables.series_table import (
+    insignificant_change_lines,
+    series_metric_texts,
+    steps_table,
+    stopped_early_text,
+)
 from confman_tui.session.events import Phase
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.keys.table import shown_key
@@ -78,5 +83,5 @@ class SeriesDialog(ResultDialog):
                 "verdict", text_block(sentence(series), (stopped_early_text(series) * series.stopped_early, "warn"))
             )
         self.draw(series_graphs(series))
-        notes = Table("", (), (), (*noise_lines(series), *series.files))
+        notes = Table("", (), (), (*insignificant_change_lines(series), *series.files))
         self.write("rest", *(steps_table(series, name) for name in series.scenarios), notes)

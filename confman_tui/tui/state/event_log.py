@@ -26,8 +26,8 @@ from confman_tui.session.events import (
 )
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui import numbers
-from confman_tui.tui.election_card import seconds_of
-from confman_tui.tui.election_card import text as election_text
+from confman_tui.tui.election_card import election_duration_s
+from confman_tui.tui.election_card import election_summary_text as election_text
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean
 
@@ -120,7 +120,7 @@ class EventLog:
             card = cards[place][1]
             election = card.election
             if election is None or not (
-                card.ongoing or line.at <= election.origin + seconds_of(election) + _AFTER_ELECTION_S
+                card.ongoing or line.at <= election.origin + election_duration_s(election) + _AFTER_ELECTION_S
             ):
                 return False
             lost = (election.old_leader, election.fault.node if election.fault is not None else None)
@@ -158,7 +158,7 @@ def next_topic(topic: Topic | None) -> Topic | None:
 
 
 def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> LogLine:
-    at = election.origin + seconds_of(election)
+    at = election.origin + election_duration_s(election)
     text = election_text(election, names, ongoing=ongoing)
     return LogLine(at, "◔", text, Topic.CLUSTER, event_text.election_level(election), election, ongoing)
 

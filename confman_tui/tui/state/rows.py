@@ -11,7 +11,7 @@ from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdResult
 from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.session.events import ScenarioStarted
-from confman_tui.settings.scenarios import PRESETS, Scenario, Target, custom
+from confman_tui.settings.scenarios import PRESETS, Scenario, Target, scenario_from_workload
 from confman_tui.tui.state.latency_buckets import LatencyBuckets
 from confman_tui.tui.text import clean
 
@@ -104,5 +104,7 @@ class Row:
 
 def workload_row(started: ScenarioStarted, key: str) -> Row:
     """Return a row for a run that has none yet: a preset or, in a replay, a workload file known only by name."""
-    named = custom(replace(DRILL.workload, name=clean(started.name, 40)), started.users, started.duration_s or 0.0)
+    named = scenario_from_workload(
+        replace(DRILL.workload, name=clean(started.name, 40)), started.users, started.duration_s or 0.0
+    )
     return Row(replace(next((preset for preset in PRESETS if preset.name == started.name), named), key=key))

@@ -41,7 +41,7 @@ from confman_tui.session.events import (
     WatchModeChanged,
     WritesAcknowledged,
 )
-from confman_tui.settings.scenarios import WORKLOAD_KEY
+from confman_tui.settings.scenarios import WORKLOAD_HOTKEY
 from confman_tui.tui.node_names import display_names
 from confman_tui.tui.state.batch import Batch
 from confman_tui.tui.state.event_log import describe, election_line
@@ -206,7 +206,9 @@ def _apply_run_event(state: UiState, event: Event) -> None:
             if name in state.queue:
                 state.queue.remove(name)
             if (row := state.row(name)) is None:
-                row = state.rows[name] = workload_row(event, state.keymap.get("workload", WORKLOAD_KEY).split(",")[0])
+                row = state.rows[name] = workload_row(
+                    event, state.keymap.get("workload", WORKLOAD_HOTKEY).split(",")[0]
+                )
             row.start(event)
         case RunDeferred():
             state.deferred = event

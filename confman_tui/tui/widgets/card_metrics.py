@@ -11,8 +11,8 @@ from confman_tui.tui.text import Part, clean, fit, line
 
 DURATIONS_WINDOW_S = 4.0
 """Heartbeat and fsync times are taken from the metrics scrapes of this many seconds up to the latest one."""
-COUNTS_WINDOW_S = 60.0
-STALE_S = 15.0
+EVENT_COUNTS_WINDOW_S = 60.0
+MAX_SCRAPE_AGE_S = 15.0
 """After this long without a successful scrape nothing is shown."""
 
 
@@ -23,12 +23,12 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
     if latest.detail:
         return Content.assemble((fit(f"no metrics: {clean(latest.detail, 80)}", width), look.dim))
     until = history.known_until(node)
-    if until is None or now - until > STALE_S:
+    if until is None or now - until > MAX_SCRAPE_AGE_S:
         return None
     parts = []
     lately, minute = (
         history.activity(node, until - DURATIONS_WINDOW_S, until),
-        history.activity(node, now - COUNTS_WINDOW_S, now),
+        history.activity(node, now - EVENT_COUNTS_WINDOW_S, now),
     )
     if lately is not None:
         parts += [

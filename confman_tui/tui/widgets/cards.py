@@ -12,7 +12,7 @@ from textual.content import Content
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.states import FAILED_STATES, STATE_TEXT, NodeState, NodeView
-from confman_tui.results.formatting import short_node
+from confman_tui.results.formatting import node_display_name
 from confman_tui.settings.fault_kinds import PAST_TENSE, format_amount
 from confman_tui.settings.values import format_size
 from confman_tui.tui import numbers
@@ -31,7 +31,7 @@ HEAD_WIDTH, ALIGNED_WIDTH = 22, 76
 """From `ALIGNED_WIDTH` on, one-line cards pad their heading to `HEAD_WIDTH`, so that the details line up."""
 MIN_SPARKLINE_WIDTH = 8
 """The node's CPU use is hidden if it would leave the sparkline fewer cells."""
-SHOW_UNDONE_S = 30.0
+UNDONE_FAULT_DISPLAY_S = 30.0
 
 
 _BLOCKS = "▁▂▃▄▅▆▇█"
@@ -92,7 +92,7 @@ class NodeCard(Lines):
         if self._title is None or not title.is_same(self._title):
             self._title = title
             self.border_title = title
-            address = short_node(self.node)
+            address = node_display_name(self.node)
             named = name_of(self.node, frame.state.names) not in address
             self.border_subtitle = Content.assemble((clean(address, 60) if named else "", look.dim))
         edge = color if loud else ""
@@ -120,7 +120,7 @@ class NodeCard(Lines):
             glyph, word = STATE_GLYPHS[view.state], STATE_TEXT[view.state]
             name = name_of(self.node, frame.state.names)
             return (line(width, [Part(f"{glyph} {name}", color), Part(word, look.state(view.state), 1)], gap=" "),)
-        return (self._line(frame, view, width, look),)
+        return (self._one_line_card(frame, view, width, look),)
 
     def _full_card_lines(
         self, frame: Frame, view: NodeView, width: int, height: int, look: ThemeStyles
@@ -143,7 +143,7 @@ class NodeCard(Lines):
         lines += [extra for extra in extras if extra is not None]
         return [*lines, Content("")][:height]
 
-    def _line(self, frame: Frame, view: NodeView, width: int, look: ThemeStyles) -> Content:
+    def _one_line_card(self, frame: Frame, view: NodeView, width: int, look: ThemeStyles) -> Content:
         done = _last_fault_text(frame, self.node)
         head = _heading(view, frame)
         if width >= ALIGNED_WIDTH:
@@ -245,13 +245,13 @@ def _last_fault_text(frame: Frame, node: str) -> str:
     if fault is None:
         return ""
     ago = max(0.0, frame.now - fault.at)
-    if fault.kind in _UNDO_KINDS and ago > SHOW_UNDONE_S:
+    if fault.kind in _UNDO_KINDS and ago > UNDONE_FAULT_DISPLAY_S:
         return ""
     amount = format_amount(fault.kind, fault.amount)
     if fault.kind is FaultKind.PARTITION:
         amount = f"from {name_of(fault.peer, frame.state.names)}"
     done = PAST_TENSE[fault.kind] + (f" {amount}" if amount else "")
-    return f"{done} by {clean(fault.by, 20)} {numbers.minutes(ago)} ago"
+    return f"{done} by {clean(fault.by, 20)} {numbers.minutes_and_seconds(ago)} ago"
 
 
 class NodeCards(Grid):

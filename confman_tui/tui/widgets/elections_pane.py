@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from textual.content import Content
 
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election_card import one_line, seconds_of
+from confman_tui.tui.election_card import election_duration_s, one_line
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.widgets.lines import FrameLines
@@ -19,20 +19,20 @@ class ElectionsPane(FrameLines):
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self.border_title = "last elections · seconds from the fault, or from the leader's last good response"
-        self._stamp: object = None
+        self._last_drawn_inputs: object = None
 
     def show(self, frame: Frame) -> None:
         state = frame.state
         stamp = (state.ongoing_election, state.elections[-1] if state.elections else None, len(state.elections))
-        if state.ongoing_election is not None or stamp != self._stamp:
-            self._stamp = stamp
+        if state.ongoing_election is not None or stamp != self._last_drawn_inputs:
+            self._last_drawn_inputs = stamp
             super().show(frame)
 
     def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         completed = (election for election in state.elections if not election.stalled)
         done = sorted(completed, key=lambda election: election.origin, reverse=True)[:height]
-        whole_s = max(map(seconds_of, done), default=0.0)
+        whole_s = max(map(election_duration_s, done), default=0.0)
         lines = []
         if state.ongoing_election is not None:
             whole_s = max(whole_s, frame.now - state.ongoing_election.origin)

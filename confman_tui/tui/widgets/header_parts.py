@@ -20,9 +20,9 @@ from confman_tui.tui.text import Part, clean
 
 TUI_LAG_LIMIT_S = 0.1
 """From this event-loop lag on, the header says that the TUI, not the cluster, is slow."""
-FRESH_S = 1.0
+MAX_ACK_AGE_S = 1.0
 """Writes count as succeeding if the last acknowledgement is younger than this."""
-_FRESH_WITHOUT_LEADER_S = 0.1
+_MAX_ACK_AGE_WITHOUT_LEADER_S = 0.1
 """While no leader is known, writes count as waiting once the last acknowledgement is older than this."""
 
 _PHASE_LABELS = {
@@ -53,16 +53,16 @@ def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
     state, now = frame.state, frame.now
     if state.open_downtime is not None:
         seconds = now - state.open_downtime.start
-        lasted = numbers.short_seconds(seconds) if seconds < 60 else numbers.minutes(seconds)
+        lasted = numbers.short_seconds(seconds) if seconds < 60 else numbers.minutes_and_seconds(seconds)
         return Part(f" ✕ WRITE DOWNTIME {lasted} ", look.pill(look.alarm), 0, f" ✕ DOWNTIME {lasted} ", 4)
     if state.running_scenario is not None and (sample := state.sample) is not None and sample.still_stalled:
         users = f"{sample.still_stalled:,} user{'s' * (sample.still_stalled != 1)}"
         lasted = numbers.short_seconds(sample.client_stall_s or 0.0)
         return Part(f" ▲ client stall {lasted} · {users} ", look.pill(look.warn), 0, f" ▲ stall {lasted} ", 4)
-    if state.last_ack is None or now - state.last_ack > FRESH_S + 0.5:
+    if state.last_ack is None or now - state.last_ack > MAX_ACK_AGE_S + 0.5:
         # nothing writes, and a probe would take capacity from the run's reads
         return _reads_badge(state, look) or Part(" ○ no write traffic ", look.pill(look.dim), 0)
-    if state.view is not None and state.view.leader is None and now - state.last_ack > _FRESH_WITHOUT_LEADER_S:
+    if state.view is not None and state.view.leader is None and now - state.last_ack > _MAX_ACK_AGE_WITHOUT_LEADER_S:
         # too short yet to count as write downtime
         return Part(" ▲ writes wait for a leader ", look.pill(look.warn), 0, " ▲ writes wait ", 4)
     if state.running_scenario is None:
@@ -181,9 +181,9 @@ def activity(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
         if progress.rate > 0 and unit != "s":
             parts.append(Part(f"{numbers.rate(progress.rate)}/s", look.text, 7))
         if progress.left_s is not None:
-            parts.append(Part(f"{numbers.minutes(progress.left_s + 0.5)} left", look.text, 6))
+            parts.append(Part(f"{numbers.minutes_and_seconds(progress.left_s + 0.5)} left", look.text, 6))
     else:
-        parts.append(Part(numbers.minutes(frame.now - state.phase_since), look.text, 6))
+        parts.append(Part(numbers.minutes_and_seconds(frame.now - state.phase_since), look.text, 6))
         if state.phase_detail:
             parts.append(Part(clean(state.phase_detail, 120), look.dim, 9))
     parts += _next_scenario(state, look)
@@ -217,9 +217,11 @@ def _run_progress(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     if planned:
         elapsed = min(elapsed, planned)
         parts.append(Part(numbers.bar(elapsed / planned, 16 if width >= 100 else 8), look.accent, 5))
-        parts.append(Part(f"{numbers.minutes(elapsed)}/{numbers.minutes(planned)}", look.text, 3))
+        parts.append(
+            Part(f"{numbers.minutes_and_seconds(elapsed)}/{numbers.minutes_and_seconds(planned)}", look.text, 3)
+        )
     else:
-        parts.append(Part(numbers.minutes(elapsed), look.text, 3))
+        parts.append(Part(numbers.minutes_and_seconds(elapsed), look.text, 3))
     if state.rate is not None:
         parts.append(Part(numbers.format_target_rate(state.rate), look.text, 4))
         if state.sample is not None and state.sample.not_started:
@@ -289,7 +291,7 @@ def polling_interval(state: UiState, look: ThemeStyles) -> list[Part]:
 
 
 def replay_badge(mark: ReplayPosition, look: ThemeStyles) -> Part:
-    place = f"{numbers.minutes(mark.position_s)} of {numbers.minutes(mark.length_s)}"
+    place = f"{numbers.minutes_and_seconds(mark.position_s)} of {numbers.minutes_and_seconds(mark.length_s)}"
     speed = f"{mark.speed:g} ×"
     glyph, word = ("■", "ended") if mark.ended else ("‖", f"paused, {speed}") if mark.paused else ("▶", speed)
     return Part(f" {glyph} REPLAY {place} · {word} ", look.pill(look.accent), 0, f" {glyph} REPLAY {place} ", 4)

@@ -53,10 +53,10 @@ class EventLogPane(Lines, can_focus=True):
         self.cursor = 0
         """The selected entry's index, counted from the newest."""
         self._entries: tuple[LogLine, ...] = ()
-        self._stamp: tuple[int, Topic | None] = (-1, None)
+        self._last_revision_and_topic: tuple[int, Topic | None] = (-1, None)
         self._first_visible = 0
-        self._rows_above = 0
-        self._rows_below = 0
+        self._selected_rows_hidden_above = 0
+        self._selected_rows_hidden_below = 0
         self._entry_by_row: list[int] = []
         self._title = ""
         self._names: dict[str, str] = {}
@@ -68,17 +68,17 @@ class EventLogPane(Lines, can_focus=True):
         log = frame.state.log
         stamp = (log.revision, self.topic)
         self._names, self._now = frame.state.names, frame.now
-        if stamp == self._stamp and frame.state.ongoing_election is not None:
+        if stamp == self._last_revision_and_topic and frame.state.ongoing_election is not None:
             self.redraw()  # its card keeps growing
-        if stamp == self._stamp:
+        if stamp == self._last_revision_and_topic:
             return
-        same_topic = stamp[1] is self._stamp[1]
+        same_topic = stamp[1] is self._last_revision_and_topic[1]
         before = self._entries
-        self._stamp = stamp
+        self._last_revision_and_topic = stamp
         self._entries = log.newest_first(self.topic)
         if not same_topic:
-            self.cursor = self._first_visible = self._rows_above = 0
-        elif before and (self.cursor > 0 or self._first_visible > 0 or self._rows_above > 0):
+            self.cursor = self._first_visible = self._selected_rows_hidden_above = 0
+        elif before and (self.cursor > 0 or self._first_visible > 0 or self._selected_rows_hidden_above > 0):
             top = self._index_of(before[self._first_visible], self._first_visible)
             self.cursor = self._index_of(before[self.cursor], self.cursor)
             self._first_visible = top
@@ -101,17 +101,17 @@ class EventLogPane(Lines, can_focus=True):
         return self._entries[self.cursor] if self.cursor < len(self._entries) else None
 
     def action_move(self, by: int) -> None:
-        if by > 0 and self._rows_below:
-            self._rows_above += min(by, self._rows_below)
-        elif by < 0 and self._rows_above:
-            self._rows_above = max(0, self._rows_above + by)
+        if by > 0 and self._selected_rows_hidden_below:
+            self._selected_rows_hidden_above += min(by, self._selected_rows_hidden_below)
+        elif by < 0 and self._selected_rows_hidden_above:
+            self._selected_rows_hidden_above = max(0, self._selected_rows_hidden_above + by)
         else:
             self._choose(self.cursor + by)
             return
         self.redraw()
 
     def _choose(self, entry: int) -> None:
-        self.cursor, self._rows_above = entry, 0
+        self.cursor, self._selected_rows_hidden_above = entry, 0
         self._move_into_range()
         self.redraw()
 
@@ -142,7 +142,7 @@ class EventLogPane(Lines, can_focus=True):
         super().watch_has_focus(focused)
         if not focused:
             # without the focus, the pane shows the newest lines again
-            self.cursor = self._first_visible = self._rows_above = 0
+            self.cursor = self._first_visible = self._selected_rows_hidden_above = 0
         self.redraw()
 
     def _move_into_range(self) -> None:
@@ -153,8 +153,10 @@ class EventLogPane(Lines, can_focus=True):
         title = "events" if self.topic is None else f"events · {self.topic.value} only"
         # The chosen line stays in place while new ones come. The title says so, or the log would seem to have stopped.
         place = f"{self.cursor + 1} of {len(self._entries)} · home newest" if self.cursor else ""
-        if self._rows_below:
-            place = f"↓ {self._rows_below} more row{'s' if self._rows_below > 1 else ''}"
+        if self._selected_rows_hidden_below:
+            place = (
+                f"↓ {self._selected_rows_hidden_below} more row{'s' if self._selected_rows_hidden_below > 1 else ''}"
+            )
         if (wanted := f"{title}|{place}") != self._title:
             self._title = wanted
             self.border_title = title
@@ -175,7 +177,7 @@ class EventLogPane(Lines, can_focus=True):
 
     def _page(self, top: int, width: int, height: int, look: ThemeStyles) -> list[_PaneRow]:
         rows: list[_PaneRow] = []
-        self._rows_below = 0
+        self._selected_rows_hidden_below = 0
         for index in range(top, len(self._entries)):
             chosen = self.has_focus and index == self.cursor
             lines = self._lines_of(self._entries[index], width, height if chosen else 0, look)
@@ -186,9 +188,9 @@ class EventLogPane(Lines, can_focus=True):
                 # older entries are cut off at the pane's edge, so that no row stays empty
                 lines = self._lines_of(self._entries[index], width, 0, look, min(left, _MAX_ROWS))[:left]
             if chosen:
-                self._rows_above = min(self._rows_above, max(0, len(lines) - height))
-                lines = lines[self._rows_above :]
-                self._rows_below = max(0, len(lines) - height)
+                self._selected_rows_hidden_above = min(self._selected_rows_hidden_above, max(0, len(lines) - height))
+                lines = lines[self._selected_rows_hidden_above :]
+                self._selected_rows_hidden_below = max(0, len(lines) - height)
                 lines = [content.pad_right(max(0, width - content.cell_length)).stylize("reverse") for content in lines]
             rows.extend(_PaneRow(index, content) for content in lines)
         return rows[:height]

@@ -43,7 +43,7 @@ class OfflinePanel(Lines):
         state = frame.state
         offline = state.phase is Phase.OFFLINE
         leads = state.view is not None and state.view.leader is not None
-        waited = numbers.minutes(frame.now - state.phase_since)
+        waited = numbers.minutes_and_seconds(frame.now - state.phase_since)
         heading = {
             # If there is a leader, something else is wrong, usually a refused API key; the detail says what.
             Phase.OFFLINE: "This cluster can't be used" if leads else "No cluster connected",

@@ -18,12 +18,12 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     elif row.status is RowStatus.RUNNING and started is not None:
         elapsed = frame.now - started.at - started.warmup_s
         if elapsed < 0:
-            fields["time"] = f"warm {numbers.minutes(started.warmup_s + elapsed)}"
+            fields["time"] = f"warm {numbers.minutes_and_seconds(started.warmup_s + elapsed)}"
         elif started.duration_s is not None:
             ended = min(elapsed, started.duration_s)
-            fields["time"] = f"{numbers.minutes(ended)}/{numbers.minutes(started.duration_s)}"
+            fields["time"] = f"{numbers.minutes_and_seconds(ended)}/{numbers.minutes_and_seconds(started.duration_s)}"
         else:
-            fields["time"] = numbers.minutes(elapsed)
+            fields["time"] = numbers.minutes_and_seconds(elapsed)
         fields["users"] = str(started.users)
         fields["keys"] = numbers.count(started.entries_before)
         fields["failed"] = numbers.count(row.failures)

@@ -17,7 +17,7 @@ from confman_tui.tui.text import Part, line
 from confman_tui.tui.widgets.last_run import batch_parts
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.row_fields import row_fields
-from confman_tui.tui.widgets.scenario_menu import other_runs
+from confman_tui.tui.widgets.scenario_menu import other_run_menu_entries
 from confman_tui.tui.widgets.throughput_change import change_of, change_style
 
 
@@ -85,7 +85,7 @@ class RunningRow(FrameLines):
         scenarios = [(row.scenario.key, row.scenario.name) for row in state.supported_rows]
         lines: list[list[tuple[str, str]]] = [[]]
         used = 0
-        for key, name in scenarios if self.lists_scenarios else other_runs(state):
+        for key, name in scenarios if self.lists_scenarios else other_run_menu_entries(state):
             needed = len(key) + 1 + cell_len(name) + (2 if lines[-1] else 0)
             if lines[-1] and used + needed > width:
                 lines.append([])

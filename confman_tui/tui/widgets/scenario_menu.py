@@ -12,10 +12,10 @@ _NAME_WIDTH, _COLUMNS = 16, 3
 def long_menu(state: UiState) -> str:
     entries = [(row.scenario.key, row.scenario.name, describe_load(row.scenario)) for row in state.supported_rows]
     lines = [f"{key}  {fit(name, _NAME_WIDTH):<{_NAME_WIDTH}}  {about}" for key, name, about in entries]
-    return _pad_to_block([*lines, "   ".join(f"{key}  {name}" for key, name in other_runs(state))])
+    return _pad_to_block([*lines, "   ".join(f"{key}  {name}" for key, name in other_run_menu_entries(state))])
 
 
-def other_runs(state: UiState) -> list[tuple[str, str]]:
+def other_run_menu_entries(state: UiState) -> list[tuple[str, str]]:
     names = {"suite": "all defaults", "drill": "drill", "capacity": "capacity", "workload": "workload"}
     return [(shown_key(action, state.keymap), name) for action, name in names.items()]
 

@@ -94,7 +94,7 @@ class ScenarioTable(Lines, can_focus=True):
         super().__init__(id=id)
         self._first_visible = 0
         self.cursor = 0
-        self._followed: str | None = None
+        self._last_auto_selected: str | None = None
         """The running scenario to which the cursor last moved by itself."""
         self._scenario_by_line: list[str | None] = []
         """The scenario on each displayed line; None for the line of the whole suite."""
@@ -108,9 +108,14 @@ class ScenarioTable(Lines, can_focus=True):
             began = [(row.started.at, row.scenario.name) for row in frame.state.shown_rows if row.started is not None]
             running = max(began)[1] if began else None
         # a row chosen by the user stays chosen
-        if running is not None and running != self._followed and running in self._names and not self.has_focus:
+        if (
+            running is not None
+            and running != self._last_auto_selected
+            and running in self._names
+            and not self.has_focus
+        ):
             self.cursor = self._names.index(running)
-        self._followed = running
+        self._last_auto_selected = running
         rows, key = frame.state.rows.values(), shown_key("details", frame.state.keymap)
         bound = any(row.limit for row in rows)
         reasons = [GENERATOR_BOUND] * bound + [

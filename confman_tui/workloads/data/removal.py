@@ -25,10 +25,10 @@ from confman_tui.workloads.streams.lease_registry import revoke_registered
 
 MAX_PASSES = 5
 """How often a namespace is emptied again when late writes keep filling it."""
-_MAX_SINGLE_DELETES = 2
-_MAX_KEYS_PER_ROUND = 100_000
-_MAX_ROUNDS = 100
-_SETTLE_S = 0.2
+_MAX_KEYS_DELETED_ONE_BY_ONE = 2
+_MAX_KEYS_PER_DELETE_BATCH = 100_000
+_MAX_DELETE_BATCHES = 100
+_RECHECK_DELAY_S = 0.2
 """After this delay an emptied namespace is checked once more, for writes that were still in flight."""
 
 
@@ -143,7 +143,7 @@ async def remove(
     progress(0, total)
     with contextlib.suppress(StoppedError):
         await requests.for_each(namespaces, delete, at_once)
-        await asyncio.sleep(_SETTLE_S)
+        await asyncio.sleep(_RECHECK_DELAY_S)
         await requests.for_each(namespaces, look_again, at_once)
 
 
@@ -157,13 +157,13 @@ async def _empty_namespace(
 ) -> None:
     for _ in range(MAX_PASSES):
         strays = await requests.run_on_leader(
-            lambda leader: client.list_entries(leader, name, first=_MAX_SINGLE_DELETES + 1)
+            lambda leader: client.list_entries(leader, name, first=_MAX_KEYS_DELETED_ONE_BY_ONE + 1)
         )
         if not strays:
             return
         if client.key_by_key:
             await delete_keys(client, requests, name, lambda key: True, on_deleted)
-        elif len(strays) <= _MAX_SINGLE_DELETES:
+        elif len(strays) <= _MAX_KEYS_DELETED_ONE_BY_ONE:
             for stray in strays:
                 await delete_entry(client, requests, stray)
         else:
@@ -205,12 +205,12 @@ async def delete_keys(
         if await requests.run_on_leader(lambda leader: client.get_entry(leader, namespace, key)) is not None:
             raise ClusterError(f"{namespace}/{key} is still there after it was deleted")
 
-    for _ in range(_MAX_ROUNDS):
+    for _ in range(_MAX_DELETE_BATCHES):
         keys = await requests.run_on_leader(lambda leader: _keys_to_delete(client, leader, namespace, to_delete))
         await requests.for_each(keys, delete, client.concurrency)
         if keys and client.key_by_key:
             await check_deleted(keys[0])
-        if len(keys) < _MAX_KEYS_PER_ROUND:
+        if len(keys) < _MAX_KEYS_PER_DELETE_BATCH:
             break
 
 
@@ -222,6 +222,6 @@ async def _keys_to_delete(
         async for entry in entries:
             if to_delete(entry.key):
                 keys.append(entry.key)
-                if len(keys) == _MAX_KEYS_PER_ROUND:
+                if len(keys) == _MAX_KEYS_PER_DELETE_BATCH:
                     break
     return keys

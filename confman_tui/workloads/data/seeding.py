@@ -25,7 +25,7 @@ SMALL_REQUEST_CONCURRENCY = 64
 _MAX_SMALL_REQUEST_BYTES = 16 * 1024
 """A request is small if its values total at most this size. Many larger requests at once would delay the leader's
 heartbeats."""
-_MAX_SINGLE_DELETES = 2
+_EXTRA_KEYS_MARGIN_BEFORE_RESEED = 2
 _STOP_GRACE_S = 0.4
 """How long restoring a namespace may continue after a stop."""
 
@@ -195,7 +195,7 @@ async def _reset_namespace(
             return
         if client.key_by_key:
             await delete_keys(client, requests, name, lambda key: key not in seeded)
-        elif len(found.extra) > len(seeded) + _MAX_SINGLE_DELETES:
+        elif len(found.extra) > len(seeded) + _EXTRA_KEYS_MARGIN_BEFORE_RESEED:
             await requests.run_on_leader(lambda leader: client.delete_namespace(leader, name))
             await requests.run_on_leader(lambda leader: client.put_namespace(leader, name))
             missing = seeded
@@ -218,6 +218,6 @@ async def _scan_namespace(client: ClusterClient, node: str, name: str, seeded: s
         async for entry in entries:
             if entry.key in seeded:
                 found.seeded.add(entry.key)
-            elif len(found.extra) <= len(seeded) + _MAX_SINGLE_DELETES:
+            elif len(found.extra) <= len(seeded) + _EXTRA_KEYS_MARGIN_BEFORE_RESEED:
                 found.extra.append(entry.key)
     return found

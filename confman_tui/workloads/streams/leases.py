@@ -31,11 +31,11 @@ class LeaseHolders:
         self._caller, self._namespace, self._count, self._ttl_s = caller, namespace, leases, ttl_s
         # Frequent renewals show a revocation while the last acknowledged one still covers it.
         self._interval_s = min(max(ttl_s / 10, leases / _USUAL_RENEWALS_PER_S), ttl_s / MIN_RENEWALS_PER_TTL)
-        self._run = secrets.randbits(61) | 1 << 61
+        self._run_id = secrets.randbits(61) | 1 << 61
         self._serials = count()
-        self._registered = 0
-        self._registering = asyncio.Lock()
-        self._holders: list[asyncio.Task[None]] = []
+        self._registered_serial_limit = 0
+        self._registry_lock = asyncio.Lock()
+        self._renewal_tasks: list[asyncio.Task[None]] = []
         self._finishing = asyncio.Event()
 
     async def start(self, tasks: asyncio.TaskGroup) -> None:
@@ -44,14 +44,16 @@ class LeaseHolders:
 
         async def grant_some() -> None:
             for holder in holders:
-                self._holders.append(tasks.create_task(self._keep_alive(holder, await self._grant(holder, first=True))))
+                self._renewal_tasks.append(
+                    tasks.create_task(self._keep_alive(holder, await self._grant(holder, first=True)))
+                )
 
         await asyncio.gather(*(grant_some() for _ in range(8)))
 
     async def finish(self) -> None:
         """Stop renewing, and wait until the final state of every lease is known."""
         self._finishing.set()
-        await asyncio.gather(*self._holders)
+        await asyncio.gather(*self._renewal_tasks)
 
     async def _keep_alive(self, holder: int, lease: GrantedLease) -> None:
         await sleep_unless(self._interval_s * holder / self._count, self._finishing)
@@ -89,7 +91,7 @@ class LeaseHolders:
     async def _grant(self, holder: int, *, first: bool = False) -> GrantedLease:
         caller, serial, turns = self._caller, await self._next_serial(), count(holder)
         while True:
-            call = caller.system.grant(self._run, serial, self._ttl_s)
+            call = caller.system.grant(self._run_id, serial, self._ttl_s)
             if first:  # queueing behind the renewals of all earlier leases would make the start quadratic
                 grant, first = await caller.attempt_now(caller.member(next(turns)), call, _WRITE_TIMEOUT_S), False
             else:
@@ -101,15 +103,15 @@ class LeaseHolders:
 
     async def _next_serial(self) -> int:
         caller, serial, turns = self._caller, next(self._serials), count()
-        async with self._registering:
-            while serial >= self._registered:
-                serials = self._registered + self._count
+        async with self._registry_lock:
+            while serial >= self._registered_serial_limit:
+                serials = self._registered_serial_limit + self._count
                 if serials > lease_registry.MAX_SERIALS:
                     raise ClusterError(f"{serial:,} leases were lost")
                 try:
                     node = caller.member(next(turns))
-                    await lease_registry.register(caller.client, node, self._namespace, self._run, serials)
-                    self._registered = serials
+                    await lease_registry.register(caller.client, node, self._namespace, self._run_id, serials)
+                    self._registered_serial_limit = serials
                 except ClusterError as error:
                     caller.error = str(error)
                     await asyncio.sleep(RETRY_S)

@@ -58,7 +58,7 @@ class Watchers:
         self._writer_count = 4 if caller.system.limits_connections else WRITERS
         self._sent_at = array("d", [0.0])
         """When each number was written to the key, indexed by that number."""
-        self._first_timed = 0
+        self._first_number_with_latency = 0
         """The first number whose event latency is measured; lower ones were written before the watches were open."""
         self._watchers: list[_Watcher] = []
         self._writers: list[asyncio.Task[None]] = []
@@ -67,7 +67,7 @@ class Watchers:
     async def start(self, tasks: asyncio.TaskGroup) -> None:
         """Open all watches, wait until each delivers an event, and start the writers."""
         first = await self._put_until_acknowledged(0)
-        self._first_timed = len(self._sent_at)
+        self._first_number_with_latency = len(self._sent_at)
         for number in range(self._count):
             self._watchers.append(_Watcher(number, self._caller.member(number), first - 1))
             tasks.create_task(self._watch(self._watchers[-1]))
@@ -151,7 +151,7 @@ class Watchers:
             async for changes in messages:
                 now = caller.clock()
                 for revision, number in changes.events:
-                    timed = self._first_timed <= number < len(self._sent_at)
+                    timed = self._first_number_with_latency <= number < len(self._sent_at)
                     times = (self._sent_at[number] if timed else now, now)
                     event = (number, *times, watcher.node, WriteOutcome.ACKNOWLEDGED, None, watcher.number, revision)
                     caller.record(Operation(Kind.WATCH_EVENT, "", "", *event))

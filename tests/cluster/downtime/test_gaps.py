@@ -233,14 +233,14 @@ def test_batched_acks_give_the_same_result_as_single_acks(first, second):
     dense = [Write(EPOCH + 100 + n * 0.0021, EPOCH + 100 + n * 0.0021 + n % 7 * 0.001) for n in range(400)]
     writes = [*first, *dense, *(Write(w.start + 101, w.ack + 101 if w.ack else None, w.node) for w in second)]
     looked: list[int] = []
-    take = WriteStream._take_without_gaps
+    take = WriteStream._process_batch
 
     def counted(self, acks, starts):
         looked.append(len(acks))
         take(self, acks, starts)
 
     with pytest.MonkeyPatch.context() as patched:
-        patched.setattr(WriteStream, "_take_without_gaps", counted)
+        patched.setattr(WriteStream, "_process_batch", counted)
         at_once = seen_by(writes)
         assert sum(looked) > 200
         patched.setattr("confman_tui.cluster.downtime.gaps._MIN_ACKS_PER_BATCH", 10**9)

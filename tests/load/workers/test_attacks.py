@@ -174,7 +174,7 @@ BAD: dict[str, Bad] = {
 def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port, server, monkeypatch):
     # neither being late nor flooding may depend on how fast this machine is
     monkeypatch.setattr("confman_tui.load.workers.master_side.master.WORKER_LATE_AFTER_S", DEADLINE_S)
-    monkeypatch.setattr("confman_tui.load.workers.master_side.worker_record._MESSAGES_PER_S", 60)
+    monkeypatch.setattr("confman_tui.load.workers.master_side.worker_record._MAX_MESSAGES_PER_S", 60)
     monkeypatch.setattr("locust.runners.HEARTBEAT_LIVENESS", DEADLINE_S)  # heartbeats wait behind the flood
     with port.joined(len(BAD) + 1) as fakes:
         port.engine.set_targets(server.url, (server.url,))

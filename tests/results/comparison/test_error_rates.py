@@ -10,8 +10,8 @@ import random
 import pytest
 
 from confman_tui.results.comparison.metrics import (
-    ELECTIONS,
-    FAILED,
+    ELECTION_METRICS,
+    FAILURE_RATE,
     OVERALL_LATENCIES,
     READ_LATENCIES,
     THROUGHPUT,
@@ -23,8 +23,8 @@ from confman_tui.results.comparison.significance import compare_metrics
 PAIRS = 200
 RUNS = 5
 CV = 0.03
-ONE_KIND = (THROUGHPUT, *OVERALL_LATENCIES, FAILED, *ELECTIONS)
-MIXED = (THROUGHPUT, *READ_LATENCIES, *WRITE_LATENCIES, FAILED, *ELECTIONS)
+ONE_KIND = (THROUGHPUT, *OVERALL_LATENCIES, FAILURE_RATE, *ELECTION_METRICS)
+MIXED = (THROUGHPUT, *READ_LATENCIES, *WRITE_LATENCIES, FAILURE_RATE, *ELECTION_METRICS)
 
 
 def independent(chance, metrics):
@@ -46,7 +46,7 @@ def like_real_runs(chance, metrics):
     for metric in metrics:
         spread = {"p999": 0.1, "max_": 0.4}.get(metric.name.split("_", 1)[-1][:4], 0.02)
         figures[metric.name] = 100 * math.exp(run + chance.gauss(0, spread))
-        if metric in ELECTIONS:
+        if metric in ELECTION_METRICS:
             figures[metric.name] = chance.lognormvariate(0, 0.3) if elected else None
     figures["failed"] = chance.choice((0.0, 0.0, 0.0, 0.0, 0.002, 0.01))
     return figures

@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.results.comparison.metrics import STALL
+from confman_tui.results.comparison.metrics import CLIENT_STALL
 from confman_tui.results.comparison.model import ComparisonVerdict
 from confman_tui.results.comparison.significance import compare_metrics
 
@@ -11,5 +11,5 @@ from confman_tui.results.comparison.significance import compare_metrics
     ("new_s", "verdict"), [(0.02, ComparisonVerdict.NO_DIFFERENCE), (7.0, ComparisonVerdict.WORSE)]
 )
 def test_a_stall_of_milliseconds_is_no_regression(new_s, verdict):
-    old, new = ([{STALL.name: seconds + n / 1e4} for n in range(6)] for seconds in (0.01, new_s))
-    assert [one.verdict for one in compare_metrics([STALL], old, new)] == [verdict]
+    old, new = ([{CLIENT_STALL.name: seconds + n / 1e4} for n in range(6)] for seconds in (0.01, new_s))
+    assert [one.verdict for one in compare_metrics([CLIENT_STALL], old, new)] == [verdict]

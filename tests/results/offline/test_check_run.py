@@ -59,7 +59,7 @@ async def test_a_truncated_history_never_passes(tmp_path, command, monkeypatch, 
 
 
 async def test_a_damaged_history_never_passes(tmp_path, command):
-    path = (await saved_run(tmp_path)).path / history_file.HISTORY
+    path = (await saved_run(tmp_path)).path / history_file.HISTORY_FILE_NAME
     whole = path.read_bytes()
     plain, places = gzip.decompress(whole), range(20, len(whole), 200)
     cut = [whole[:place] for place in (0, *places, -1)]

@@ -12,7 +12,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import ThresholdResult, ThresholdState, Unit
 from confman_tui.results.reports.commands import run_report
-from confman_tui.results.reports.writing import STEP_SUMMARY, write_reports_for_own_runs
+from confman_tui.results.reports.writing import STEP_SUMMARY_VARIABLE, write_reports_for_own_runs
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from tests.support import compared_runs
@@ -23,7 +23,7 @@ from tests.support.result_samples import START
 
 @pytest.fixture(autouse=True)
 def no_ci(monkeypatch):
-    monkeypatch.delenv(STEP_SUMMARY, raising=False)
+    monkeypatch.delenv(STEP_SUMMARY_VARIABLE, raising=False)
 
 
 def settings_of(folder, *words):
@@ -58,7 +58,7 @@ def test_markdown_is_appended_to_the_jobs_summary(tmp_path, monkeypatch):
     keep(tmp_path, "one")
     summary = tmp_path / "summary.md"
     summary.write_text("earlier\n")
-    monkeypatch.setenv(STEP_SUMMARY, str(summary))
+    monkeypatch.setenv(STEP_SUMMARY_VARIABLE, str(summary))
     printed = report(tmp_path, "one", "--format", "markdown")
     assert summary.read_text(encoding="utf-8").startswith(f"earlier\n{printed}")
     assert "appended to GITHUB_STEP_SUMMARY" in report(
@@ -66,7 +66,7 @@ def test_markdown_is_appended_to_the_jobs_summary(tmp_path, monkeypatch):
     )
     report(tmp_path, "one", "--format", "junit")
     assert summary.read_text(encoding="utf-8").count("## write-10u") == 2
-    monkeypatch.setenv(STEP_SUMMARY, str(tmp_path))
+    monkeypatch.setenv(STEP_SUMMARY_VARIABLE, str(tmp_path))
     with pytest.raises(ResultsError, match=r"GITHUB_STEP_SUMMARY: .* can't be written"):
         report(tmp_path, "one", "--format", "markdown")
 
@@ -166,7 +166,9 @@ def test_a_program_reports_on_its_own_runs(tmp_path):
     first, last = (keep(tmp_path, f"repeat-{n}", seconds=5, group="repeat-1", repeat=n, **mine) for n in (1, 2))
     summary = tmp_path / "summary.md"
     lines = list(
-        write_reports_for_own_runs(tmp_path, ("html", "junit", "markdown"), START + 5, {STEP_SUMMARY: str(summary)})
+        write_reports_for_own_runs(
+            tmp_path, ("html", "junit", "markdown"), START + 5, {STEP_SUMMARY_VARIABLE: str(summary)}
+        )
     )
     names = ("report.html", "report.xml", "report.md")
     assert lines == [*(f"report: {last.folder / name}" for name in names), "report: appended to GITHUB_STEP_SUMMARY"]

@@ -12,7 +12,7 @@ from confman_tui.results.comparison.model import ComparisonVerdict
 from confman_tui.results.comparison.significance import compare_metrics
 from confman_tui.results.graphs.of_comparison import comparison_graphs
 from confman_tui.results.reports.commands import run_report
-from confman_tui.results.reports.writing import STEP_SUMMARY
+from confman_tui.results.reports.writing import STEP_SUMMARY_VARIABLE
 from confman_tui.results.store.manifest import ClusterInfo, ManifestMetrics, write_manifest
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
@@ -22,7 +22,7 @@ from tests.support.result_samples import NODES
 
 @pytest.fixture(autouse=True)
 def no_ci(monkeypatch):
-    monkeypatch.delenv(STEP_SUMMARY, raising=False)
+    monkeypatch.delenv(STEP_SUMMARY_VARIABLE, raising=False)
 
 
 def report(folder, *words):

@@ -8,9 +8,9 @@ from confman_tui.results.thresholds.metrics import METRICS
 from confman_tui.results.thresholds.selection import (
     check,
     configured_thresholds,
-    for_run,
     planned_scenarios,
     runnable_names,
+    thresholds_for_run,
 )
 from confman_tui.settings import resolve
 from confman_tui.settings.resolution import Flags
@@ -118,7 +118,7 @@ def test_each_run_has_those_that_are_its_own():
     def of(scenario, users, share, chosen=every):
         return [
             str(one)
-            for one in for_run(
+            for one in thresholds_for_run(
                 asked,
                 scenario,
                 users,

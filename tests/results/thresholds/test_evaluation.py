@@ -21,7 +21,7 @@ from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.tables.series_table import series_table
 from confman_tui.results.thresholds import evaluation
-from confman_tui.results.thresholds.evaluation import check_final
+from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.text import (
     format_threshold_value,
@@ -39,7 +39,7 @@ RESULT = result_samples.result(verification=KEPT, reads_verdict=STALE)
 
 
 def judged(text, result=RESULT):
-    return check_final(parse(text), result)
+    return check_against_result(parse(text), result)
 
 
 def mixed():

@@ -10,7 +10,7 @@ from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
-from confman_tui.results.thresholds.evaluation import check_final
+from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.objective import Objective
 from confman_tui.results.verdict import verdict_of
@@ -59,7 +59,7 @@ def test_a_limit_that_is_not_the_clusters_gives_at_least():
 def trial_result(outcome=None, **changes):
     outcome = result_samples.outcome(**{"failures": 0, "requests": 1320, **(outcome or {})})
     result = result_samples.result(**{"outcome": outcome, "rate": 88.0, "elections": (), **changes})
-    return replace(result, thresholds=tuple(check_final(one, result) for one in OBJECTIVE.thresholds))
+    return replace(result, thresholds=tuple(check_against_result(one, result) for one in OBJECTIVE.thresholds))
 
 
 @pytest.mark.parametrize(

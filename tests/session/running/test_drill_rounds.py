@@ -318,7 +318,7 @@ async def test_downtime_between_the_rounds_of_a_rolling_restart_counts():
             host.leader = None
             host.due.append((host.clock + 4.0, host._elect))
             while host.view.leader is not None:
-                host._step()
+                host._trial_step()
 
     host.round_ended = lose_leader_after_the_first
     ended = await run_rounds(host, replace(ROLLING, max_unavailable_s=2.0))

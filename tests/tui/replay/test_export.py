@@ -75,7 +75,7 @@ def terminal(texts, columns, rows):
 def test_an_export_holds_to_the_format(tmp_path, monkeypatch, capsys):
     """A marker at the fault and at the election, times as they were, and the screen whole at the end."""
     monkeypatch.setattr(export, "STEP_S", 12.0)
-    monkeypatch.setattr(export, "CLOSE_STEP_S", 2.0)
+    monkeypatch.setattr(export, "NEAR_MARK_STEP_S", 2.0)
     run = kept_story(tmp_path)
     target = tmp_path / "kill.cast"
     flags = ["--output-dir", str(tmp_path), "-o", str(target)]

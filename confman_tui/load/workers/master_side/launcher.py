@@ -67,15 +67,15 @@ class Launcher:
         self._address = address
         self._token = token
         self._folder: Path | None = None
-        self._started = 0
+        self._started_count = 0
         self._all_exited_cleanly = True
         self.alive: dict[int, LocalWorker] = {}
         """Workers by process ID; those that have ended stay until `reap`."""
 
     def start(self) -> LocalWorker:
         """Start another worker. Raises WorkerError if it can't be started, or its log can't be written."""
-        self._started += 1
-        name = f"worker-{self._started}"
+        self._started_count += 1
+        name = f"worker-{self._started_count}"
         try:
             log = self._ensure_log_folder() / f"{name}.log"
             with log.open("wb") as output:

@@ -79,8 +79,8 @@ class DistributedRun:
         self._workers: list[WorkerRecord] = []
         self._first_worker_bug = ""
         """The first error in a worker's own code; empty without any."""
-        self._checkers: dict[str, WorkerReportChecker] = {}
-        self._end = Event()
+        self._report_checkers: dict[str, WorkerReportChecker] = {}
+        self._stop_requested = Event()
         self._stopped_early = False
         self._end_message = EndRun()
         self._stopping = False
@@ -103,7 +103,7 @@ class DistributedRun:
         self._stopped_early = True
         self._end_message = EndRun(within_s)
         self._master.cancel_wait()
-        self._end.set()
+        self._stop_requested.set()
         if self._stopping:
             # workers that are already waiting for their last requests now wait no longer than this
             for worker in self._workers:
@@ -120,7 +120,7 @@ class DistributedRun:
     # -- RunListener
 
     def on_message(self, worker: WorkerRecord, message: RunMessage) -> None:
-        checker, seconds, nodes = self._checkers.get(worker.id), self._emitter, self._board.current.nodes
+        checker, seconds, nodes = self._report_checkers.get(worker.id), self._emitter, self._board.current.nodes
         match message:
             case SecondCounted() if seconds is not None and checker is not None:
                 checker.check_second(message, seconds.started, now(), nodes)
@@ -149,7 +149,7 @@ class DistributedRun:
                 self._master.drop_worker(worker, sentence)
 
     def on_stats(self, worker: WorkerRecord, report: Stats) -> bool:
-        checker = self._checkers.get(worker.id)
+        checker = self._report_checkers.get(worker.id)
         if checker is not None:
             checker.stats(report, now() - self._emitter.started if self._emitter is not None else 0.0)
             for error in report["errors"].values():
@@ -162,7 +162,7 @@ class DistributedRun:
         if self._emitter is not None:
             self._emitter.leave(worker.name)
         if not self._workers:
-            self._end.set()
+            self._stop_requested.set()
 
     def on_trouble(self, sentence: str) -> None:
         if len(self._problems) < _MAX_PROBLEMS:
@@ -224,7 +224,7 @@ class DistributedRun:
             part = replace(plan, rate=self._rate_share(plan.rate, users)) if plan.rate is not None else plan
             share = WorkerShare(index, len(workers), first_user, new_key_token(plan.keys), worker.name)
             observed = self._observer is not None
-            self._checkers[worker.id] = WorkerReportChecker(share, plan)
+            self._report_checkers[worker.id] = WorkerReportChecker(share, plan)
             local = worker.local is not None
             master.send(
                 worker, PrepareRun.of(master.run_number, part, share, self._board.current, observed, local=local)
@@ -268,10 +268,10 @@ class DistributedRun:
         helpers += [ticking, self._spawn(runner.start, plan.users, spawn_rate(plan.users))]
         left = None if plan.duration_s is None else started + plan.warmup_s + plan.duration_s - now()
         if self._workers:
-            self._end.wait(left)
+            self._stop_requested.wait(left)
         self._stopping = True
         # with a duration the workers end by themselves, all at the same moment
-        early = self._end.is_set()
+        early = self._stop_requested.is_set()
         for worker in self._workers:
             if early:
                 master.send(worker, self._end_message)
@@ -302,7 +302,7 @@ class DistributedRun:
     def _check_totals(self, totals: RunTotals, environment: Any) -> None:
         """Check that everything the workers sent has arrived. Raises EngineDefect if the totals miss something."""
         for worker in self._workers:
-            checker, drained = self._checkers[worker.id], worker.drained
+            checker, drained = self._report_checkers[worker.id], worker.drained
             received = checker.requests, checker.locust_requests
             if drained is not None and (drained.requests, drained.reported) != received:
                 self._master.trouble(
@@ -312,8 +312,8 @@ class DistributedRun:
                 )
         if self._problems:
             return
-        sent = sum(checker.requests for checker in self._checkers.values())
-        reported = sum(checker.locust_requests for checker in self._checkers.values())
+        sent = sum(checker.requests for checker in self._report_checkers.values())
+        reported = sum(checker.locust_requests for checker in self._report_checkers.values())
         counted = environment.stats.total.num_requests
         if sent != totals.requests or reported != counted:
             raise EngineDefect(
@@ -346,4 +346,4 @@ class DistributedRun:
     def _fail(self, error: BaseException) -> None:
         if self._fatal_error is None:
             self._fatal_error = error
-        self._end.set()
+        self._stop_requested.set()

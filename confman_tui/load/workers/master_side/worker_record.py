@@ -12,7 +12,7 @@ from confman_tui.load.workers.protocol.envelope import Stats
 from confman_tui.load.workers.protocol.messages import FromMaster, Pulse, RunMessage, WorkerDrained
 
 _MESSAGE_BURST = 5_000
-_MESSAGES_PER_S = 500
+_MAX_MESSAGES_PER_S = 500
 """The limit for one worker, which normally sends some sixty a second. It is generous because messages queue up while
 this program is paused."""
 
@@ -40,7 +40,7 @@ class WorkerRecord:
 
     @property
     def is_flooding(self) -> bool:
-        return self.message_count > _MESSAGE_BURST + _MESSAGES_PER_S * (self.last_message_at - self.joined_at)
+        return self.message_count > _MESSAGE_BURST + _MAX_MESSAGES_PER_S * (self.last_message_at - self.joined_at)
 
 
 class RunListener(Protocol):

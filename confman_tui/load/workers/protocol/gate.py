@@ -40,7 +40,7 @@ _SIGNATURE_BYTES = 10
 _BYTES_BEFORE_READY = 64 + 170
 """The size of the master's greeting and WELCOME command, including its 2-byte header (rfc.zeromq.org/spec/26). The next
 command, READY, is sent only to a worker that has the token."""
-_STUCK_CHECKS = 15
+_MAX_CHECKS_WITHOUT_PROGRESS = 15
 STUCK_TIMEOUT_S = 1.5
 """A connection is closed when its buffer is full and no whole message arrives for this long, which is measured in
 `_MAX_CHECKS_WITHOUT_PROGRESS` steps."""
@@ -108,7 +108,7 @@ class GatedConnection:
         self._closed_by_peer = False
         self._dropped_by_libzmq = False
         """Whether libzmq ended the connection, for a missing token, another protocol or an oversized part."""
-        self._progress = Event()
+        self._room_freed = Event()
         """Set when buffer space is freed, or the connection ends."""
         self._inbound_greenlet: Any = gevent.spawn(self._serve)
         self._outbound_greenlet: Any = None
@@ -116,7 +116,7 @@ class GatedConnection:
 
     def on_consumed(self, size: int) -> None:
         self.buffered_bytes = max(0, self.buffered_bytes - min_wire_bytes(size))
-        self._progress.set()
+        self._room_freed.set()
 
     def send(self, data: bytes) -> None:
         """Send a message; never waits. Raises zmq.ZMQError."""
@@ -195,11 +195,11 @@ class GatedConnection:
                 if not self.authenticated and self._bytes_to_peer > _BYTES_BEFORE_READY:
                     # everything up to now was the handshake
                     self.authenticated, self.buffered_bytes = True, 0
-                    self._progress.set()
+                    self._room_freed.set()
                 self._peer_socket.sendall(data)
         with contextlib.suppress(OSError):
             self._peer_socket.shutdown(socket.SHUT_RD)  # wakes the greenlet that waits for room
-        self._progress.set()
+        self._room_freed.set()
 
     def _receive_from_libzmq(self) -> bytes:
         data = b""
@@ -230,17 +230,17 @@ class GatedConnection:
     def _wait_for_room(self) -> None:
         checks = 0
         while self._free_bytes <= 0 and not self._outbound_greenlet.ready():
-            self._progress.clear()
+            self._room_freed.clear()
             # as long as a message waits to be taken, the connection is not stuck
             if (
-                self._progress.wait(STUCK_TIMEOUT_S / _STUCK_CHECKS)
+                self._room_freed.wait(STUCK_TIMEOUT_S / _MAX_CHECKS_WITHOUT_PROGRESS)
                 or self._gatekeeper.has_backlog
                 or self._has_undelivered_message
             ):
                 checks = 0
                 continue
             checks += 1
-            if checks >= _STUCK_CHECKS:
+            if checks >= _MAX_CHECKS_WITHOUT_PROGRESS:
                 raise BadSender(ENDLESS_MESSAGE_TEXT)
 
     @property

@@ -13,7 +13,7 @@ from typing import Any
 from gevent import socket as green
 
 _BACKLOG = 128
-_MAX_FOLDER_LENGTH = 80
+_MAX_TEMP_FOLDER_PATH_LENGTH = 80
 """A Unix socket's path may have about a hundred characters."""
 
 
@@ -48,7 +48,9 @@ def private_socket_pair() -> tuple[socket.socket, Any, str]:
     no file descriptor is left, or no temporary folder is writable.
     """
     with contextlib.ExitStack() as undo:
-        folder = Path(tempfile.mkdtemp(dir=None if len(tempfile.gettempdir()) <= _MAX_FOLDER_LENGTH else "/tmp"))
+        folder = Path(
+            tempfile.mkdtemp(dir=None if len(tempfile.gettempdir()) <= _MAX_TEMP_FOLDER_PATH_LENGTH else "/tmp")
+        )
         name = str(folder / "s")
         try:
             listener = undo.enter_context(socket.socket(socket.AF_UNIX, socket.SOCK_STREAM))

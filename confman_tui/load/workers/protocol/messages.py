@@ -22,7 +22,7 @@ import msgspec
 from msgspec import Meta
 
 from confman_tui import __version__
-from confman_tui.clients.tls import MACHINE_CAS
+from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS
 from confman_tui.history.operation import Operation, OperationSink
 from confman_tui.load.metrics.second_counts import (
     MAX_TEXT_LENGTH,
@@ -185,7 +185,7 @@ class PrepareRun(msgspec.Struct, frozen=True, tag=True):
     ) -> PrepareRun:
         """Build the message without the CSV prefix. A remote worker gets no API key, account or certificates either."""
         if not local:
-            plan = replace(plan, api_key="", access=replace(plan.access, account=None), tls=MACHINE_CAS)
+            plan = replace(plan, api_key="", access=replace(plan.access, account=None), tls=DEFAULT_TLS_OPTIONS)
         return cls(run, replace(plan, csv_prefix=None), share, targets, observed)
 
 

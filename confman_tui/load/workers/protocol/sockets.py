@@ -231,10 +231,10 @@ class WorkerSocket(BaseSocket):
         zmq_socket: Any = self.socket
         zmq_socket.setsockopt(zmq.HANDSHAKE_IVL, int(HANDSHAKE_TIMEOUT_S * 1000))
         zmq_socket.monitor(_MONITOR_ADDRESS, _HANDSHAKE_FAILED_EVENTS | zmq.EVENT_CONNECTED | zmq.EVENT_CONNECT_RETRIED)
-        self._handshakes: Any = zmq_socket.context.socket(zmq.PAIR)
+        self._handshake_event_socket: Any = zmq_socket.context.socket(zmq.PAIR)
         # libzmq's own thread waits for room in this queue
-        self._handshakes.setsockopt(zmq.RCVHWM, 0)
-        self._handshakes.connect(_MONITOR_ADDRESS)
+        self._handshake_event_socket.setsockopt(zmq.RCVHWM, 0)
+        self._handshake_event_socket.connect(_MONITOR_ADDRESS)
         self._on_refused = on_refused
         self._watcher = gevent.spawn(self._monitor_handshakes)
         zmq_socket.setsockopt(zmq.IDENTITY, identity.encode())
@@ -296,7 +296,7 @@ class WorkerSocket(BaseSocket):
     def _monitor_handshakes(self) -> None:
         with contextlib.suppress(zmq.ZMQError):
             while True:
-                event = self._handshakes.recv_multipart()
+                event = self._handshake_event_socket.recv_multipart()
                 kind = struct.unpack("=Hi", event[0])[0] if len(event[0]) == 6 else 0
                 self._unreachable = kind == zmq.EVENT_CONNECT_RETRIED
                 if kind & _HANDSHAKE_FAILED_EVENTS:
@@ -306,5 +306,5 @@ class WorkerSocket(BaseSocket):
         self._watcher.kill(block=False)
         with contextlib.suppress(zmq.ZMQError):
             self.socket.disable_monitor()
-        self._handshakes.close(linger=0)
+        self._handshake_event_socket.close(linger=0)
         super().close(linger=linger)  # type: ignore[no-untyped-call]

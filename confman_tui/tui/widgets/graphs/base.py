@@ -29,7 +29,7 @@ class PictureWidget(DirectCellsWidget):
         self._role_numbers: dict[str, int] = {}
         self._rows: list[Row] = []
         self._styles: list[Style] = []
-        self._styled_for: tuple[object, ...] = ()
+        self._last_style_inputs: tuple[object, ...] = ()
         self._titles: tuple[tuple[TitlePart, ...], tuple[TitlePart, ...]] | None = None
         self._suppress_refresh = False
 
@@ -87,7 +87,7 @@ class PictureWidget(DirectCellsWidget):
         return role_colors(self.dark).get(words[0], role_colors(self.dark)["text"])
 
     def _restyle(self) -> None:
-        if self._rows and self._styled_for != self._style_inputs():
+        if self._rows and self._last_style_inputs != self._style_inputs():
             self._strip_cache.update(self._rows, self._current_styles(), self.size.width)
 
     def _style_inputs(self) -> tuple[object, ...]:
@@ -95,10 +95,10 @@ class PictureWidget(DirectCellsWidget):
 
     def _current_styles(self) -> list[Style]:
         look = self._style_inputs()
-        if look != self._styled_for:
+        if look != self._last_style_inputs:
             base = self.visual_style.rich_style
             self._styles = [base + self._role_style(role) for role in self._role_numbers]
-            self._styled_for = look
+            self._last_style_inputs = look
         return self._styles
 
     def _role_style(self, role: str) -> Style:

@@ -167,28 +167,32 @@ class LatencyGraph(TimeGraph):
 
     def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
         super().__init__(renderer, **options)
-        self._health = HealthPlot()
-        self._idle = False
+        self._health_check_plot = HealthPlot()
+        self._shows_health_checks = False
 
     @property
     def legend(self) -> tuple[LegendItem, ...]:
-        if self._idle:
-            return self._health.legend
+        if self._shows_health_checks:
+            return self._health_check_plot.legend
         offers = self.percentiles_key and self.plot.legend and not self.plot.all_percentiles
         return (*self.plot.legend, (self.percentiles_key, "adds p95, max", "dim")) if offers else self.plot.legend
 
     @property
     def title(self) -> str:
-        return self._health.TITLE if self._idle else super().title
+        return self._health_check_plot.TITLE if self._shows_health_checks else super().title
 
     def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
         """Return the spec builder, which falls back to health check latency in a period without requests."""
-        self._health.names = names
+        self._health_check_plot.names = names
 
         def spec(width: int, height: int) -> GraphSpec | None:
             drawn = self.plot.spec(axis, history, width, height)
-            health = self._health.spec(axis, history, width, height) if drawn is None and not axis.origin else None
-            self._idle = health is not None
+            health = (
+                self._health_check_plot.spec(axis, history, width, height)
+                if drawn is None and not axis.origin
+                else None
+            )
+            self._shows_health_checks = health is not None
             return drawn if health is None else health
 
         return spec

@@ -12,16 +12,16 @@ from confman_tui.tui.widgets.graphs.graph import ResultGraph
 
 class LiveHistogram(ResultGraph):
     TITLE = "latency histogram"
-    _stamp: object = None
+    _last_drawn_inputs: object = None
 
     def show_of(self, state: UiState) -> None:
         """Show the present or last run; redrawn only when a second or a run has ended."""
         row, done = state.running_row, [row.result for row in state.shown_rows if row.result is not None]
         last = max(done, key=lambda result: result.outcome.ended, default=None)
         stamp = (row and row.sample and row.sample.end, last and last.outcome.ended)
-        if not self.is_drawable or stamp == self._stamp:
+        if not self.is_drawable or stamp == self._last_drawn_inputs:
             return
-        self._stamp = stamp
+        self._last_drawn_inputs = stamp
         runs = (
             [Latencies(dict(sum_buckets(row.recent_latencies)), "bar", f"last {LIVE_HISTOGRAM_S} s")]
             if row and row.sample

@@ -58,14 +58,14 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         super().__init__(id=id)
         self._window = window
         self._lanes = Lanes(writes=writes)
-        self._view: tuple[TimeAxis, History] | None = None
+        self._axis_and_history: tuple[TimeAxis, History] | None = None
         self._names: dict[str, str] = {}
-        self._hover: int | None = None
+        self._hovered_column: int | None = None
         self._cursor_time: float | None = None
 
     def show(self, axis: TimeAxis, history: History) -> None:
         """Show this period of the history; to be called twice a second at most."""
-        self._view = (axis, history)
+        self._axis_and_history = (axis, history)
         names = {
             node: clean(name, 40) for node, name in display_names(history.nodes, history.assessments.latest).items()
         }
@@ -78,7 +78,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         self._lanes.reset_scale()
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
-        reads = self._view is not None and self._view[1].reads.has_reads
+        reads = self._axis_and_history is not None and self._axis_and_history[1].reads.has_reads
         return max(len(self._names), 1) + self._lanes.writes + reads + 1
 
     def on_mount(self) -> None:
@@ -95,13 +95,13 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         column = None if offset is None else offset.x - self._label_width()
         if column is not None and column < 0:
             column = None
-        if column != self._hover:
-            self._hover = column
+        if column != self._hovered_column:
+            self._hovered_column = column
             self._cursor_changed()
 
     def on_leave(self) -> None:
-        if self._hover is not None:
-            self._hover = None
+        if self._hovered_column is not None:
+            self._hovered_column = None
             self._cursor_changed()
 
     def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
@@ -113,26 +113,26 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         self.action_scroll_time(0.1)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        return self._cursor_time is not None or self._hover is not None if action == "drop_cursor" else True
+        return self._cursor_time is not None or self._hovered_column is not None if action == "drop_cursor" else True
 
     def action_move(self, cells: int) -> None:
         grid = self._grid()
-        if grid is None or self._view is None:
+        if grid is None or self._axis_and_history is None:
             return
-        newest = min(grid.cell(self._view[0].now), grid.cells - 1)
+        newest = min(grid.cell(self._axis_and_history[0].now), grid.cells - 1)
         current = self._cursor(grid)
         target = newest if current is None else min(max(current + cells, 0), newest)
-        self._hover = None
+        self._hovered_column = None
         self._cursor_time = grid.middle(target)
         self._cursor_changed()
 
     def action_drop_cursor(self) -> None:
-        self._cursor_time = self._hover = None
+        self._cursor_time = self._hovered_column = None
         self._cursor_changed()
 
     def action_scroll_time(self, fraction: float) -> None:
-        if self._view is not None:
-            axis, history = self._view
+        if self._axis_and_history is not None:
+            axis, history = self._axis_and_history
             self._window.scroll(fraction, axis.now, history.first)
             self.post_message(self.ViewChanged())
 
@@ -149,13 +149,13 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         return label_width(self._names, self.size.width)
 
     def _grid(self) -> Grid | None:
-        if self._view is None or not self.size.width:
+        if self._axis_and_history is None or not self.size.width:
             return None
-        return Grid.of(self._view[0], max(self.size.width - self._label_width(), 1))
+        return Grid.of(self._axis_and_history[0], max(self.size.width - self._label_width(), 1))
 
     def _cursor(self, grid: Grid) -> int | None:
-        if self._hover is not None:
-            return self._hover if self._hover < grid.cells else None
+        if self._hovered_column is not None:
+            return self._hovered_column if self._hovered_column < grid.cells else None
         return None if self._cursor_time is None else min(max(grid.cell(self._cursor_time), 0), grid.cells - 1)
 
     def _cursor_changed(self) -> None:
@@ -168,10 +168,10 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         if not self.is_drawable:
             return
         grid = self._grid()
-        if grid is None or self._view is None:
+        if grid is None or self._axis_and_history is None:
             self.set_borders([(f"cluster · {self._window.title}", "")], [])
             return
-        axis, history = self._view
+        axis, history = self._axis_and_history
         cursor = self._cursor(grid)
         reads = self.size.height > max(len(self._names), 1) + 2
         rows = self._lanes.rows(axis, history, self._names, self.size.width, self.role_number, cursor, reads=reads)
