@@ -76,7 +76,8 @@ def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: 
     if not _is_drill(before) and before.faults and after.faults and before.faults != after.faults:
         metrics = [metric for metric in metrics if metric not in ELECTION_METRICS]
         notes.append(
-            f"the elections are of different faults ({_fault_kinds_text(before)} against {_fault_kinds_text(after)}): not compared"
+            f"the elections are of different faults ({_fault_kinds_text(before)} against "
+            f"{_fault_kinds_text(after)}): not compared"
         )
     if not (_is_drill(before) or before.manifests[0].objective):
         notes += _omitted_percentiles_note(metrics)

@@ -20,7 +20,8 @@ _INTRO_PARAGRAPHS = (
     f"[10s] checks a sliding window of ten seconds, once per second (1 to {MAX_WINDOW_S}); checking starts with "
     "the first full window, and the threshold fails if any window fails.",
     "abort ends the run, its repeats and its series as soon as it fails; other scenarios continue. Averages, "
-    f"percentiles and rates over the whole run are not checked in its first {SETTLING_TIME_S:g} s, and minimum counts only "
+    f"percentiles and rates over the whole run are not checked in its first {SETTLING_TIME_S:g} s, "
+    "and minimum counts only "
     "at its end.",
     'Without a scenario it applies to every scenario that has the metric. In the settings file: threshold = "…" or '
     'an array, or a table [threshold] with a line for each scenario, or all: write-10u = ["write.p(99)<50ms"]',
