@@ -32,6 +32,7 @@ class Agreement:
         """Return the conflicts by member name, and the members whose difference may be only momentary."""
         suspects: set[str] = set()
         split: set[str] = set()
+        serving_apart: set[str] = set()
         names = {member.name for member in members}
         self._revisions = {pair: seen for pair, seen in self._revisions.items() if names.issuperset(pair)}
         responding = [one for one in members if one.poll is not None and one.poll.leader and not one.poll.proxy]
@@ -45,7 +46,7 @@ class Agreement:
                 if min(one.served_at, other.served_at) > since + DOUBT_S:
                     split.update(pair)
                 elif all(member.serves(now, since) for member in (one, other)):
-                    suspects.update(pair)
+                    serving_apart.update(pair)
             elif one.vitals.applied_index == other.vitals.applied_index:
                 # A status reads the two numbers one after the other, so they count only once both are stable.
                 still_s = min(member.vitals_at - member.applied_since for member in (one, other))
@@ -60,7 +61,8 @@ class Agreement:
             name: (Problem.MEMBERS_DISAGREE, f"the member lists disagree: {text}")
             for name, text in self.lists.compare(members, membership, now).items()
         }
-        # Two halves that serve have different lists too, which needs no finding of its own.
+        # Two leaders that serve under contradicting lists are no momentary difference, and one finding is enough.
+        (split if lists else suspects).update(serving_apart)
         return self._data_conflicts() | (
             _split_brain_conflicts([one for one in responding if one.name in split]) or lists
         ), suspects
