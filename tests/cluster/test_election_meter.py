@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.election_analysis.meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.fault_log import FaultLog
@@ -210,6 +211,20 @@ def test_an_isolated_leader_goes_on_claiming_until_a_higher_term():
     assert_without_writes(election, 1.645, 0.055)
     assert election.lost_s == pytest.approx(1.5, abs=0.12)
     assert election.agree_s == pytest.approx(1.8, abs=0.12)
+
+
+def test_a_leader_that_a_command_cut_off_may_still_claim_after_its_successors_first_write():
+    replay = Replay()
+    command = FaultCommand("cut", returned=EPOCH + 5.0, seen=EPOCH + 6.5)
+    replay.faults = [Fault(FaultKind.ISOLATE, A, EPOCH + 4.9, command=command)]
+    spans = [(0.0, led_by(A, 1)), (6.5, led_by(B, 2, B, C))]
+    cluster(replay, [*spans, (8.0, {A: (503, "follower", None, 1)})], 13.0)
+    replay.writes(EPOCH, EPOCH + 5, 0.05)
+    replay.writes(EPOCH + 5, EPOCH + 6.3, 0.05, served=False)
+    replay.writes(EPOCH + 6.3, EPOCH + 13, 0.05)
+    election = only(replay)
+    assert election.first_write_s == pytest.approx(1.3, abs=0.06)
+    assert election.serving_s == pytest.approx(1.5, abs=0.12)
 
 
 def test_agreement_is_not_earlier_than_the_claim_that_it_is_about():

@@ -55,7 +55,11 @@ def test_a_follower_whose_disk_hangs_is_no_spare_and_stops_a_fault(tmp_path):
 
 
 def test_a_single_member_whose_disk_hangs_is_still_etcd(tmp_path):
-    with etcd_members(1) as cluster, hanging(cluster.members[0].process):
+    """The database hangs and the WAL does not, because only then does the status request always hang too."""
+    with (
+        etcd_members(1) as cluster,
+        hanging((member := cluster.members[0]).process, file=member.folder / member.name / "member/snap/db"),
+    ):
         wait_for(
             lambda: not send(cluster.urls[0], "kv/put", key="YQ==") and not send(cluster.urls[0], "maintenance/status")
         )

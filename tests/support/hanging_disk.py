@@ -11,11 +11,12 @@ from tests.support.waiting import wait_for
 
 
 @contextmanager
-def hanging(process, calls="fsync,fdatasync"):
-    """Within the context, none of these calls of the process returns."""
+def hanging(process, calls="fsync,fdatasync", file=None):
+    """Within the context, none of these calls of the process returns; with a file, only those on that file."""
     if shutil.which("strace") is None:
         pytest.skip("no strace on the PATH")
     flags = ["-f", "-qq", "-o", "/dev/null", "-e", f"trace={calls}", "-e", f"inject={calls}:delay_enter=200s"]
+    flags += ["-P", str(file)] if file else []
     tracer = subprocess.Popen(["strace", *flags, "-p", str(process.pid)], stderr=subprocess.DEVNULL)
 
     def attached():

@@ -12,6 +12,7 @@ from confman_tui.cluster.election_analysis.open_election import ElectionStep, Op
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.recovery import MAX_SPAN_S, rate_before, recovered_at
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, Fact, FactKind, Poll
+from confman_tui.settings.fault_kinds import LINK_FAULTS
 
 RECOVERY_LIMIT_S = 60.0
 """How long to look for the recovery; after that it stays unknown."""
@@ -181,6 +182,9 @@ class ElectionMeter:
         if opened.fault is not None and opened.fault.command is None:
             # a command takes effect at some later time, so the leader's last sign of life stays the origin
             opened.origin = opened.fault.at
+        elif opened.fault is not None and opened.fault.kind in LINK_FAULTS and opened.fault.command is not None:
+            # a leader that is cut off may still claim to lead after its successor's first write
+            opened.origin = min(opened.origin, opened.fault.command.returned or opened.origin)
         for seen, term in self._term_increases:
             if seen.at >= opened.origin - SLACK_S:
                 self._on_term(seen, term)
