@@ -80,6 +80,14 @@ def test_a_history_of_0_3_0_is_checked_again_with_the_same_counts(tmp_path, said
     assert again == {one["check"]: one["metrics"] for one in saved if one["check"] in again}
 
 
+def test_a_locustfile_and_a_partition_of_0_4_0(tmp_path, said):
+    where = ("--output-dir", str(shutil.copytree(STORED / "results-5", tmp_path / "results")))
+    assert "problems" not in json.loads(said("runs", "--json", *where))
+    for run, shown in (("shop", "GET browse"), ("write-1u", "partition")):
+        assert shown in said("report", run, "--format", "markdown", *where)
+        assert "durability passed" in said("check", run, *where)
+
+
 def test_settings_of_0_2_0_may_bind_keys_that_later_versions_use(tmp_path, said):
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
