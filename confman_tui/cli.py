@@ -70,7 +70,7 @@ def main(argv: Sequence[str] | None = None) -> int:
             parsed.command, parsed.flags, os.environ, config_file(), themes.last_chosen_theme(), parsed.words
         )
         if resolved.settings.print_config:
-            _check_keys(resolved)
+            _check_key_bindings(resolved)
             _check_thresholds(resolved)
             write_result(resolved.explain())
             return errors.EXIT_OK
@@ -205,7 +205,7 @@ def _run_saved_runs_command(settings: Settings) -> int:
     return code
 
 
-def _check_keys(resolved: ResolvedSettings) -> None:
+def _check_key_bindings(resolved: ResolvedSettings) -> None:
     if resolved.settings.keys:
         from confman_tui.tui.keys.keymap import check_keymap
         from confman_tui.tui.keys.table import binding_ids

@@ -62,6 +62,7 @@ class HistoryRecorder:
             self._log.extend([operation])
 
     def drain(self, now: float) -> WriteActivity:
+        """Process the queued operations, and return the write activity since the last call."""
         self.settle(wait=True)
         return self.stream.drain(now)
 

@@ -118,9 +118,9 @@ class _NodePoller:
         self._connected = False
         self._slow_to_connect = node.startswith("https:") or not is_loopback(node)
         """Whether connecting plus the request may exceed the deadline, although each step is in time."""
-        self.reset_reader()
+        self.reset_status_parser()
 
-    def reset_reader(self) -> None:
+    def reset_status_parser(self) -> None:
         self._reader = self._system.status_reader()
 
     def _set_auth_headers(self, identity: Mapping[str, str]) -> None:
@@ -165,7 +165,7 @@ class _NodePoller:
             refused = isinstance(error, _BadResponseError)
             kind, detail = (PollKind.NOT_CONFMAN, str(error)) if refused else classify(error)
             was_connected, self._connected = self._connected, False
-            self.reset_reader()
+            self.reset_status_parser()
             # If a node has closed the persistent connection (because it was idle, killed or restarted), that says
             # nothing about its present state. The request can be repeated, and a new connection shows the state.
             if isinstance(error, _ProcessStalledError) or (was_connected and requests == 1 and kind is PollKind.RESET):
@@ -183,7 +183,7 @@ class _NodePoller:
 
     async def aclose(self) -> None:
         self._connected = False
-        self.reset_reader()
+        self.reset_status_parser()
         await self._transport.aclose()
 
 
@@ -274,7 +274,7 @@ class Poller:
         if poll.term is not None and self._terms.setdefault(poll.node, poll.term) != poll.term:
             self._terms[poll.node] = poll.term
             for node in self._pollers.keys() - {poll.node}:
-                self._pollers[node].reset_reader()
+                self._pollers[node].reset_status_parser()
         try:
             self._on_poll(poll)
         except Exception as error:

@@ -1,6 +1,7 @@
 """A state machine that turns polls into node states and cluster changes (`Fact`). No I/O.
 
-On a system without terms, all responses count as one hidden term, and the leader is the claimant that most nodes name.
+If the system reports no terms, all responses are treated as being of one term, and of the nodes that claim to lead, the
+one that most nodes name is the leader.
 """
 
 from __future__ import annotations

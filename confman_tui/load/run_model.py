@@ -97,6 +97,7 @@ class RunPlan:
     tls: TlsOptions = DEFAULT_TLS_OPTIONS
     payload_kind: PayloadKind = PayloadKind.RANDOM
     access: Access = CONFMANS_ACCESS
+    """The system, protocol, read consistency and account that requests use."""
     writes: Reads | None = None
     """Which nodes get the writes; None: the default of `writes_to`."""
     full_history: bool = False

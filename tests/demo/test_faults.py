@@ -1,4 +1,4 @@
-"""What the nodes say and do around kills, pauses and isolation, as CONFMAN.md says of the real ones."""
+"""What the nodes say and do around kills, pauses and isolation, as real Confman nodes do."""
 
 import threading
 import time

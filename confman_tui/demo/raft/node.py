@@ -80,7 +80,7 @@ class RaftNode:
         self._tick_scheduled = False
         self._last_tick = clock()
         self._next_ping = 0.0
-        self._first_election = settings.first_election
+        self._may_start_first_election = settings.first_election
         self._closed = False
         self._loop: asyncio.AbstractEventLoop | None = None
 
@@ -325,7 +325,7 @@ class RaftNode:
             self._next_ping = now + self._ping_every
             self._links.disconnect_silent_peers(restart_wait=stalled)
             self._links.ping()
-        if self._first_election:
+        if self._may_start_first_election:
             self._start_first_election(now)
         if not self.leads:
             self._pre_vote.before_tick(now)
@@ -358,9 +358,9 @@ class RaftNode:
 
     def _start_first_election(self, now: float) -> None:
         if self._core.raftCurrentTerm or self._internals.leader is not None:
-            self._first_election = False
+            self._may_start_first_election = False
         elif len(self._links.connected) == len(self._links.peers):
-            self._first_election = False
+            self._may_start_first_election = False
             if self._internals.is_leader:
                 return
             self._internals.election_deadline = now + random.uniform(

@@ -34,7 +34,7 @@ class Head(msgspec.Struct, frozen=True, array_like=True, forbid_unknown_fields=T
     """The last two log entries that the snapshot includes."""
     namespaces: list[NamespaceRow]
     rows: Annotated[int, msgspec.Meta(ge=0)]
-    """The number of entries that follow."""
+    """The number of key-value pairs after this header."""
 
 
 _decode_head = msgspec.msgpack.Decoder(Head).decode

@@ -246,8 +246,8 @@ async def _with_workload_keys_seeded(session: Session, plan: RunPlan) -> RunPlan
 
 
 def planned_writes(plan: RunPlan) -> float:
-    """Estimate how many writes a run makes at most, from its rate or think time. If it has neither, estimate the writes
-    that it could make in the time it takes to stop it."""
+    """Estimate how many writes a run makes at most, from its rate or think time. With neither, estimate the writes made
+    at full speed during the time that a run needs to stop."""
     pause_s = sum(plan.wait_s) / 2
     rate = plan.rate or (plan.users / pause_s if pause_s else 0.0)
     if not rate:
