@@ -64,9 +64,10 @@ TICK_S = 0.25
 MAX_STEADY_REDRAW_GAP_S = 1.2
 """Longest time between redraws under steady load, when the TUI draws once per sample so as not to delay requests."""
 TIMELINE_TICKS, SECOND_TICKS, IDLE_TICKS = 2, 4, 8
-"""Ticks between redraws: of the timeline while it changes, of everything else, and of charts while idle."""
+"""Ticks between redraws: of the timeline while it changes, of all panes (one second), and of charts while idle."""
 
 ActionsByCommand = dict[tuple[str, tuple[object, ...]], Action]
+"""Actions by Textual's parsed action string: (action name, parameters)."""
 
 
 def actions_by_command(table: KeyTable) -> ActionsByCommand:
@@ -97,9 +98,8 @@ class ConfmanApp(
         self._early_quit: QuitRequested | None = None
         self.ACTIONS_BY_COMMAND = actions_by_command(self.KEY_TABLE)
         for action in self.KEY_TABLE.actions:
-            if (
-                action.key and action.id.startswith(RUN_PREFIX) and action.id not in DASHBOARD_KEYS.by_id
-            ):  # a locustfile's
+            # the actions of locustfiles are not in BINDINGS
+            if action.key and action.id.startswith(RUN_PREFIX) and action.id not in DASHBOARD_KEYS.by_id:
                 self.bind(action.key, action.command, description=action.label, show=False)
         self._ticks = 0
         self.window_fitter = WindowFitter(self.window)
@@ -177,6 +177,7 @@ class ConfmanApp(
             self.draw()
 
     def take_events(self) -> Iterable[tuple[float, Event]]:
+        """Remove and return the pending events, each with its time in epoch seconds."""
         now = self.options.clock()
         return [(now, event) for event in self.mailbox.take()]
 

@@ -42,7 +42,7 @@ STYLES = Path(__file__).parent / "styles"
 
 
 class Panes(Flag):
-    """The parts of the dashboard that a redraw covers."""
+    """The parts of the dashboard that a redraw covers; `LANES` is the cluster timeline, with a lane per node."""
 
     TEXT = auto()
     LANES = auto()
@@ -80,7 +80,6 @@ class BaseApp(CrashKeepingApp):
         self.sweep_sizes = options.sweep_sizes
         self.frozen_frame: Frame | None = None
         self.closing_since: float | None = None
-        """When quitting began; None until then."""
         self._lag = lag or LagMeter()
         self._text_drawn_at = 0.0
         self._draw_scheduled = False
@@ -114,15 +113,15 @@ class BaseApp(CrashKeepingApp):
     def toast(self, text: str, severity: SeverityLevel = "information") -> None:
         self.notify(clean(text, 300), severity=severity, timeout=5, markup=False)
 
-    def copy(self, text: str, what: str) -> None:
-        """Copy the text to the clipboard, and report the outcome in a toast that calls the text ``what``."""
+    def copy(self, text: str, label: str) -> None:
+        """Copy ``text`` to the clipboard, and report the outcome in a toast, where ``label`` describes the text."""
         if capabilities.copy_via_tmux(text):
-            self.toast(f"Copied: {what}")
+            self.toast(f"Copied: {label}")
         elif capabilities.has_no_clipboard():
             self.toast("This terminal has no clipboard for programs.", "warning")
         else:
             self.copy_to_clipboard(text)
-            self.toast(f"Sent to the terminal's clipboard: {what}")
+            self.toast(f"Sent to the terminal's clipboard: {label}")
 
     def action_repaint(self) -> None:
         """Repaint the whole terminal, after another program has written over it."""

@@ -28,7 +28,7 @@ _COLORS_BY_MEANING: dict[bool, dict[str, str]] = {
 """Colours by meaning, for dark and light backgrounds: based on Okabe and Ito's, with any two at least 15 apart in
 CIELAB for normal, protanope and deuteranope vision (simulated after Machado and others, 2009)."""
 
-_STATE_MEANINGS: dict[NodeState, str] = {
+_COLOR_KEY_BY_STATE: dict[NodeState, str] = {
     NodeState.LEADER: "serves",
     NodeState.ELECTED: "elected",
     NodeState.FORMER_LEADER: "waits",
@@ -65,13 +65,13 @@ STATE_HELP = {
 
 
 def state_color(state: NodeState, dark: bool) -> str:
-    if state not in _STATE_MEANINGS:
+    if state not in _COLOR_KEY_BY_STATE:
         return role_colors(dark)["dim"]
-    return _COLORS_BY_MEANING[dark][_STATE_MEANINGS[state]]
+    return _COLORS_BY_MEANING[dark][_COLOR_KEY_BY_STATE[state]]
 
 
 class ThemeStyles:
-    """The text styles of the dark or the light theme, by meaning."""
+    """The text styles of the dark or the light theme. Each attribute and method gives a Textual style string."""
 
     def __init__(self, dark: bool) -> None:
         roles = role_colors(dark)
@@ -83,7 +83,6 @@ class ThemeStyles:
         self.warn = _COLORS_BY_MEANING[dark]["waits"]
         self.alarm = _COLORS_BY_MEANING[dark]["lost"]
         self.band = roles["band"]
-        """The colour of write downtime in graphs."""
         self.accent = _COLORS_BY_MEANING[dark]["elected"]
 
     def term(self, term: int | None) -> str:

@@ -27,11 +27,11 @@ _MAX_EVIDENCE_LINES = 6
 
 @dataclass(frozen=True, slots=True)
 class CardStep:
+    """A step of an election, reached ``after_s`` seconds after its start; ``glyph`` fills the bar up to the step."""
+
     word: str
-    """The step's name as it is displayed."""
     glyph: str
     after_s: float
-    """Seconds since the election began."""
 
 
 def observed_steps(election: Election) -> list[CardStep]:
@@ -55,8 +55,7 @@ def election_duration_s(election: Election) -> float:
 def bar(
     election: Election, width: int, look: ThemeStyles, *, full_bar_s: float = 0.0, now: float | None = None
 ) -> Content:
-    """Draw the steps as a bar, up to ``now`` if ongoing. The full width is ``full_bar_s``, or the whole election if
-    0."""
+    """Draw the steps as a bar, up to ``now`` if ongoing. ``width`` spans ``full_bar_s`` (0: the whole election)."""
     ends = [(STEPS[place][:2], end) for place, end in election_text.step_ends(election).items()]
     if now is not None:
         ends.append((awaited_step(election), max([now - election.origin, *(after for _, after in ends)])))
@@ -76,6 +75,7 @@ def bar(
 def step_lines(
     election: Election, width: int, look: ThemeStyles, *, ongoing: bool = False, last: tuple[str, str] = ("", "")
 ) -> list[Content]:
+    """Return each step's name and seconds, wrapped to ``width``. ``last`` is a (text, style) to append."""
     parts = [
         (f"{step.glyph} ", f"{step.word} {numbers.short_seconds(step.after_s)}", step.word)
         for step in observed_steps(election)
@@ -108,7 +108,7 @@ def cause(election: Election, names: Mapping[str, str]) -> str:
 
 
 def outcome(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
-    """Return ``→ :6200, term 7``, or that there is no leader yet, or that the old leader stayed."""
+    """Return the outcome as text: the new leader and term, no leader yet, or that the old leader stayed."""
     if election.new_leader is None:
         return "→ electing" if ongoing else "→ no winner"
     term = "" if election.term_after is None else f", term {election.term_after}"
@@ -205,13 +205,15 @@ def one_line(
     return line.truncate(width) if line.cell_length > width else line
 
 
-def bars_on_common_scale(elections: Sequence[tuple[str, Election]], width: int, look: ThemeStyles) -> list[Content]:
-    whole = max((election_duration_s(election) for _, election in elections), default=0.0)
+def bars_on_common_scale(
+    labelled_elections: Sequence[tuple[str, Election]], width: int, look: ThemeStyles
+) -> list[Content]:
+    whole = max((election_duration_s(election) for _, election in labelled_elections), default=0.0)
     if whole <= 0:
         return []
-    left = min(max(len(name) for name, _ in elections), width // 3)
+    left = min(max(len(name) for name, _ in labelled_elections), width // 3)
     lines = [Content.assemble(("Elections, on one time scale", f"bold {look.accent}"))]
-    for name, election in elections:
+    for name, election in labelled_elections:
         drawn = bar(election, max(width - left - 12, 10), look, full_bar_s=whole)
         seconds = f" {numbers.short_seconds(election_duration_s(election))}"
         lines.append(Content.assemble((fit(clean(name), left).ljust(left + 2), look.text), drawn, seconds))

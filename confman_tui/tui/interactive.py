@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 SESSION_JOIN_TIMEOUT_S = 8.0
 """Longest wait for the session after the TUI has closed; its stop and cleanup have shorter limits."""
 SHORT_JOIN_TIMEOUT_S = 0.1
-"""The wait for the session if the user quit immediately or has already waited long."""
+"""Longest wait for the session if the user quit immediately or the shutdown has already timed out."""
 DEMO_SHUTDOWN_TIMEOUT_S = 0.6
 """Longest wait for the end of the demo cluster's processes when the session did not end."""
 STDIN, STDOUT = 0, 1
@@ -65,19 +65,21 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
     )
     restore, tui_closed = _terminal_restorer(), False
 
-    def in_haste() -> None:
+    def before_forced_exit() -> None:
         session.abandon(DEMO_SHUTDOWN_TIMEOUT_S / 2)
         restore()
 
-    def on_first(name: str) -> None:
+    def on_first_signal(name: str) -> None:
         if app.closing_since is not None or tui_closed:  # the user has already quit
-            signals.schedule_forced_exit(in_haste)
+            signals.schedule_forced_exit(before_forced_exit)
             app.request_quit_now(errors.EXIT_INTERRUPTED)
             return
         app.request_quit(errors.EXIT_INTERRUPTED)
         session.quit()  # on its own, since a terminal that accepts no output blocks the TUI
 
-    with signals.handle_exit_signals(on_first, lambda name: app.request_quit_now(errors.EXIT_INTERRUPTED), in_haste):
+    with signals.handle_exit_signals(
+        on_first_signal, lambda name: app.request_quit_now(errors.EXIT_INTERRUPTED), before_forced_exit
+    ):
         try:
             run_and_report(app)
         finally:

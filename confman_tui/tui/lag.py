@@ -20,10 +20,10 @@ class LagMeter:
         due = loop.time() + self.INTERVAL_S
         self._handle = loop.call_at(due, self._record_lag, due)
 
-    def _record_lag(self, due: float) -> None:
+    def _record_lag(self, scheduled_at: float) -> None:
         loop = asyncio.get_running_loop()
         now = loop.time()
-        self._lags_s.append(max(0.0, now - due))
+        self._lags_s.append(max(0.0, now - scheduled_at))
         following = now + self.INTERVAL_S
         self._handle = loop.call_at(following, self._record_lag, following)
 

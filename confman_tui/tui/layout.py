@@ -18,9 +18,9 @@ CHIP_WIDTH = 19
 ROOMY_WIDTH, ROOMY_HEIGHT = 160, 46
 """From this size on, the latency histogram and the last elections have panes of their own."""
 ELECTION_ROWS = 5
-"""Rows of the last elections, their frame included."""
+"""Height of the pane of the last elections, border included."""
 MIN_LOG_ROWS = 4
-"""Rows that the log needs, its frame included."""
+"""Minimum height of the event log, border included."""
 MIN_GRAPH_ROWS = 6
 TABLE_ROWS, GOOD_GRAPH_ROWS = 6, 13
 """The table scrolls beyond `TABLE_ROWS` scenarios, unless the graphs can keep `GOOD_GRAPH_ROWS` rows."""
@@ -42,14 +42,14 @@ class CardStyle(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """The dashboard's layout. A field named after a pane is its height in rows, frame included; 0 hides the pane."""
+    """The dashboard's layout. An int field named after a pane is its height in rows, border included; 0 hides it."""
 
     header: int
     cards: int
     card_style: CardStyle
     card_columns: int
     card_lines: int
-    """Rows of one card, its frame included."""
+    """Height of one node card in rows, border included."""
     timeline: int
     framed: bool
     """Whether the timeline and the graphs have borders."""
@@ -125,7 +125,7 @@ def plan(width: int, height: int, nodes: int, scenarios: int) -> Plan:
 
 
 def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> Plan:
-    """Return the layout of `watch`. With 0 ``members`` (health unknown, old recordings), cards replace the table."""
+    """Return the ``watch`` command's layout. With 0 ``members`` (health unknown), node cards replace their table."""
     base = plan(width, height, nodes, 0)
     if not base.cards:
         return replace(base, running=0, last_event=min(base.running, 1))
@@ -162,7 +162,7 @@ def with_table(base: Plan) -> Plan:
 
 
 def with_reads(base: Plan) -> Plan:
-    """Return the layout with a reads lane, if the graphs or the log can spare a row."""
+    """Return the layout with a timeline row for checked reads, if the graphs or the log can spare a row."""
     if base.graph_count and base.graphs > MIN_GRAPH_ROWS:
         return replace(base, graphs=base.graphs - 1, timeline=base.timeline + 1)
     if base.log > MIN_LOG_ROWS:
@@ -189,14 +189,14 @@ def with_thresholds(base: Plan) -> Plan:
 
 
 def with_readable_graphs(base: Plan, taken_rows: int) -> Plan:
-    """Return the layout with spare table rows moved to graphs that are too low, once other panes take
-    ``taken_rows``."""
+    """Return the layout with spare table rows moved to short graphs, which lose ``taken_rows`` to other panes."""
     spare = base.table - (TABLE_ROWS + 4) if base.log_beside else 0
     moved = max(0, min(spare, GOOD_GRAPH_ROWS - 1 + taken_rows - base.graphs))
     return replace(base, graphs=base.graphs + moved, table=base.table - moved, log=base.log - moved)
 
 
 def _card_layout(width: int, height: int, nodes: int) -> tuple[CardStyle, int, int]:
+    """Return the node cards' (style, number of columns, rows per card)."""
     columns = _balanced_columns(nodes, width // CARD_WIDTH)
     lines = 5 if height >= 48 else 4
     even = nodes > 3 or columns == nodes

@@ -80,8 +80,7 @@ class Mailbox:
                 self._post(EventsArrived())
 
     def _store_view(self, event: ClusterChanged) -> None:
-        """Store the cluster view. On a significant change, queue the previous one, so the timeline misses no brief
-        state."""
+        """Store the cluster view. On a significant change, queue the previous view, so that no brief state is lost."""
         previous = self._cluster
         if previous is not None and event.news:
             self._queue.append(previous)

@@ -1,4 +1,4 @@
-"""Formats numbers for the TUI, as plain text without padding. `results.formatting` has the common formats."""
+"""Formats numbers and times for the TUI, without padding. `results.formatting` has the common formats."""
 
 from __future__ import annotations
 

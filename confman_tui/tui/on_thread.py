@@ -11,8 +11,8 @@ from typing import TypeVar
 T = TypeVar("T")
 
 
-async def on_thread(work: Callable[[], T], name: str) -> T:
-    """Await ``work`` on a new thread. Unlike `asyncio.to_thread`, the thread does not delay the program's exit."""
+async def on_thread(function: Callable[[], T], thread_name: str) -> T:
+    """Await ``function`` on a new thread. Unlike `asyncio.to_thread`, the thread does not delay the program's exit."""
     loop = asyncio.get_running_loop()
     done: asyncio.Future[T] = loop.create_future()
 
@@ -26,7 +26,7 @@ async def on_thread(work: Callable[[], T], name: str) -> T:
 
     def run() -> None:
         try:
-            value = work()
+            value = function()
         except BaseException as error:
             failure = error
             with suppress(RuntimeError):  # the app has ended in the meantime
@@ -35,5 +35,5 @@ async def on_thread(work: Callable[[], T], name: str) -> T:
         with suppress(RuntimeError):
             loop.call_soon_threadsafe(give, value)
 
-    threading.Thread(target=run, name=name, daemon=True).start()
+    threading.Thread(target=run, name=thread_name, daemon=True).start()
     return await done

@@ -44,9 +44,9 @@ def run_and_report(app: ConfmanApp) -> None:
         sys.stderr.write(f"confman-tui: left at once; {clean(app.skipped_cleanup, 1000)}\n")
 
 
-def report_exit_code(state: UiState, of_session: ExitReasons) -> int:
+def report_exit_code(state: UiState, session_reasons: ExitReasons) -> int:
     """Print each exit reason and return the exit code. The session's reasons count too: the TUI may miss some."""
-    state.exit_reasons.join(of_session)
+    state.exit_reasons.join(session_reasons)
     for line in state.exit_reasons.lines():
         sys.stderr.write(f"confman-tui: {clean(line, 2500)}\n")
     return state.exit_code

@@ -30,9 +30,9 @@ class UiOptions:
     thresholds: tuple[str, ...] = ()
     max_rate: float | None = None
     trial_s: float = TRIAL_S
-    """The trial length that the capacity dialog suggests, along with ``thresholds`` and ``max_rate``."""
+    """Seconds per trial that the capacity dialog suggests, along with ``thresholds`` and ``max_rate`` (requests/s)."""
     read_only: bool = False
     ends_after_s: float | None = None
-    """After this many seconds the program ends by itself; None: it does not."""
+    """The TUI quits by itself after this many seconds; None for no limit."""
     quit_limit_s: float = 5.0
     """This long after quitting began, the TUI closes without waiting for the session."""

@@ -30,7 +30,7 @@ def clean(text: str, limit: int = MAX_CHARACTERS) -> str:
 
 @lru_cache(maxsize=512)
 def _clean_cached(text: str, limit: int) -> str:
-    """Do the work of `clean`; cached, because the same few texts are shown each second."""
+    """Implement `clean`; cached, because the same few texts are shown each second."""
     shown: list[str] = []
     for character in unicodedata.normalize("NFC", text):
         if character.isascii() and character.isprintable():
@@ -113,6 +113,7 @@ class Part:
     """The rank at which ``short`` is used; by default ``rank``."""
 
     def next_rank(self, shortened: bool) -> int:
+        """Return the rank at which this piece is next shortened or, if already ``shortened``, dropped."""
         return self.rank if shortened or not self.short or self.short_rank is None else self.short_rank
 
 
@@ -145,6 +146,7 @@ def line(width: int, left: Sequence[Part], right: Sequence[Part] = (), gap: str 
 
 
 def _needed_width(pieces: Sequence[tuple[Part, int, bool]], gap: str) -> int:
+    """Return the width in cells of these (part, side, is shortened) pieces, joined by ``gap``."""
     texts = [_part_text(part, shortened) for part, _, shortened in pieces]
     return sum(cell_len(text) for text in texts) + len(gap) * max(0, len(texts) - 1)
 

@@ -1,5 +1,5 @@
-"""All uses of Textual's private names, each with what would make it unnecessary. Written for Textual 8.2;
-`tests/tui/test_textual_hacks.py` fails where a newer version differs."""
+"""All uses of Textual's private API; each docstring says which change in Textual would make the workaround unnecessary.
+Written for Textual 8.2; `tests/tui/test_textual_hacks.py` fails where a newer version differs."""
 
 from __future__ import annotations
 
@@ -82,16 +82,10 @@ class CrashKeepingApp(App[int]):
 
 
 class ScreenUnderDialogs(Screen[ScreenResultType]):
-    """A screen that keeps updating below a dialog, and rewrites only what changed.
-
-    Textual 8.2 marks what it has just repainted below a dialog for repainting once more, in place of what changes next,
-    so that each change costs the whole screen. Unnecessary when `Screen._compositor_refresh` no longer sets
-    ``_repaint_required`` for a background screen.
-
-    And it repaints the changed regions in place of the dialog's widgets that wait to be drawn, which stay as they were
-    until they change again. Unnecessary when `Screen._on_timer_update` adds the screen to ``_dirty_widgets`` without
-    emptying it.
-    """
+    """A screen that keeps updating below a dialog, and rewrites only what changed. Works around two bugs of Textual
+    8.2. (1) `Screen._compositor_refresh` sets ``_repaint_required`` on a background screen, so each change repaints the
+    whole screen. (2) `Screen._on_timer_update` empties the dialog's ``_dirty_widgets`` when it adds the screen, so
+    those widgets stay outdated until their next change. Unnecessary once both are fixed."""
 
     def _compositor_refresh(self) -> None:
         if not _partial_updates_possible():
@@ -124,7 +118,7 @@ class DirectCellsWidget(Widget):
         return parse_style(style, self.app.theme_variables) if isinstance(style, str) else style
 
     def repaint(self, *regions: Region) -> None:
-        """Repaint these content regions as `refresh` does, but with one message in all instead of three per widget."""
+        """Repaint these content regions like `refresh`, but with one message instead of three per widget."""
         if not _partial_updates_possible():
             Widget.refresh(self, *regions)
             return
@@ -184,6 +178,7 @@ class CellsUpdate(CompositorUpdate):
 
 
 def _changed_cells(compositor: Any, changes: list[Region]) -> Iterator[tuple[int, int, list[Segment]]]:
+    """Yield (line, column, segments) for each visible run of cells in the changed regions."""
     panes = [_VisibleWidget(widget, *place) for widget, place in compositor.visible_widgets.items()]
     for y, begin, end in compositor._regions_to_spans(changes):
         hidden = [(begin, end)]
@@ -211,7 +206,7 @@ class _VisibleWidget:
         self._region = region
 
     @cached_property
-    def _direct_region(self) -> Region:
+    def _render_line_region(self) -> Region:
         return (
             self._region.shrink(self._widget.styles.gutter) if isinstance(self._widget, DirectCellsWidget) else Region()
         )
@@ -221,7 +216,7 @@ class _VisibleWidget:
         return self._widget.get_line_filters(), self._widget.visual_style.background or BLACK
 
     def cells(self, y: int, left: int, right: int) -> list[Segment]:
-        own = self._direct_region
+        own = self._render_line_region
         if not (own.y <= y < own.bottom and own.x <= left and right <= own.right):
             x, top = self._region.offset
             return list(self._widget.render_lines(Region(left - x, y - top, right - left, 1))[0])
@@ -262,9 +257,9 @@ def shown_rows(app: App[Any]) -> list[Strip]:
 class _HangupSafeFile(io.TextIOBase):
     """Writes to a terminal; drops everything once the terminal is gone."""
 
-    def __init__(self, file: TextIO, gone: Callable[[], None]) -> None:
+    def __init__(self, file: TextIO, on_hangup: Callable[[], None]) -> None:
         self._file = file
-        self._on_hangup: Callable[[], None] | None = gone
+        self._on_hangup: Callable[[], None] | None = on_hangup
 
     def write(self, text: str) -> int:
         self._run_unless_hung_up(lambda: self._file.write(text))
@@ -273,14 +268,14 @@ class _HangupSafeFile(io.TextIOBase):
     def flush(self) -> None:
         self._run_unless_hung_up(self._file.flush)
 
-    def _run_unless_hung_up(self, work: Callable[[], object]) -> None:
+    def _run_unless_hung_up(self, operation: Callable[[], object]) -> None:
         if self._on_hangup is None:
             return
         try:
-            work()
+            operation()
         except (OSError, ValueError):
-            gone, self._on_hangup = self._on_hangup, None
-            gone()
+            on_hangup, self._on_hangup = self._on_hangup, None
+            on_hangup()
 
     def fileno(self) -> int:
         return self._file.fileno()
@@ -338,7 +333,7 @@ class HangupSafeDriver(LinuxDriver):
         self._app.call_later(self._app.refresh, layout=True)
 
     def run_input_thread(self) -> None:
-        """Read keys until the end. A closed terminal is an interruption, not a defect."""
+        """Read keys until the app ends. A closed terminal quits the app as an interruption, not as a crash."""
         linux_driver.XTermParser = PasteTimeoutParser  # type: ignore[attr-defined]
         # Textual insists on UTF-8: an umlaut typed in Latin-1, or an old terminal's mouse, would end the app.
         decoder = partial(codecs.getincrementaldecoder(sys.stdin.encoding), "ignore")

@@ -11,12 +11,18 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import Part, clean
 
 STOPPED_GLYPH = "■"
-_MARKS = {State.PASSED: "✓", State.FAILED: "✗", State.MARKED: "▲", State.NOT_JUDGED: "▲", State.OVER_LIMIT: "↑"}
+_GLYPH_BY_STATE = {
+    State.PASSED: "✓",
+    State.FAILED: "✗",
+    State.MARKED: "▲",
+    State.NOT_JUDGED: "▲",
+    State.OVER_LIMIT: "↑",
+}
 
 
 def mark(verdict: Verdict) -> str:
-    """Return ``✓`` passed, ``✗`` failed, ``▲`` warnings or inconclusive, ``■`` stopped or ``↑`` over limit."""
-    return STOPPED_GLYPH if verdict.why in (STOPPED_EARLY, STOPPED_IN_WARMUP) else _MARKS[verdict.state]
+    """Return the glyph: ``✓`` passed, ``✗`` failed, ``▲`` warnings or inconclusive, ``■`` stopped, ``↑`` over limit."""
+    return STOPPED_GLYPH if verdict.why in (STOPPED_EARLY, STOPPED_IN_WARMUP) else _GLYPH_BY_STATE[verdict.state]
 
 
 def style(verdict: Verdict, look: ThemeStyles) -> str:
@@ -25,20 +31,17 @@ def style(verdict: Verdict, look: ThemeStyles) -> str:
     return look.good if verdict.state is State.PASSED else f"bold {look.warn}"
 
 
-def parts(ended: ScenarioResult | DrillEnded | RunSeries, name: str, look: ThemeStyles) -> list[Part]:
-    """Return the verdict and key metrics as pieces of a line. If it is too narrow, verdict and lost writes stay
-    longest."""
-    verdict = verdict_of(ended)
+def parts(result: ScenarioResult | DrillEnded | RunSeries, name: str, look: ThemeStyles) -> list[Part]:
+    """Return verdict and headline metrics as line pieces. A narrow line drops the verdict and lost writes last."""
+    verdict = verdict_of(result)
     head = " ".join(filter(None, (mark(verdict), clean(name), verdict_prefix(verdict))))
-    hit = not isinstance(ended, RunSeries) and ended.stall is not None and ended.stall.users > 0
+    hit = not isinstance(result, RunSeries) and result.stall is not None and result.stall.users > 0
     # a warning's reason is dropped before write downtime and client stall are; a failure's reason never is
     short = f"{mark(verdict)} {clean(name)} passed (warnings)" if hit and verdict.state is State.MARKED else ""
     found = [Part(head, style(verdict, look), 0, short, HeadlineTopic.LOST_WRITES + 1)]
-    for metric in headline_metrics(ended):
-        urgent = hit and metric.topic in (
-            HeadlineTopic.CLIENT_STALL,
-            HeadlineTopic.DOWNTIME,
-        )  # after an incident, more than speed
+    for metric in headline_metrics(result):
+        # after an incident, these matter more than throughput and latency
+        urgent = hit and metric.topic in (HeadlineTopic.CLIENT_STALL, HeadlineTopic.DOWNTIME)
         rank = HeadlineTopic.LOST_WRITES if urgent else metric.topic
         found.append(
             Part(clean(metric.text), look.text, rank, clean(metric.short or metric.text), HeadlineTopic.OTHER + 1)
@@ -46,7 +49,7 @@ def parts(ended: ScenarioResult | DrillEnded | RunSeries, name: str, look: Theme
     return found
 
 
-def sentence(ended: ScenarioResult | DrillEnded | RunSeries) -> tuple[str, Tone]:
+def sentence(result: ScenarioResult | DrillEnded | RunSeries) -> tuple[str, Tone]:
     """Return the verdict and headline metrics as one sentence with its tone, for the top of a dialog."""
-    verdict = verdict_of(ended)
-    return f"{mark(verdict)} {headline(ended)}", TONE_BY_STATE[verdict.state]
+    verdict = verdict_of(result)
+    return f"{mark(verdict)} {headline(result)}", TONE_BY_STATE[verdict.state]

@@ -1,4 +1,4 @@
-"""Lists every action that has a key in the command palette, too."""
+"""Offers the app's actions, with their keys, in Textual's command palette."""
 
 from __future__ import annotations
 
@@ -12,8 +12,6 @@ from confman_tui.tui.keys.table import Action
 
 
 class ActionProvider(Provider):
-    """Offers the app's actions, with their keys, to Textual's command palette."""
-
     def _key_text(self, action: str) -> str:
         return f"key {cast(BaseApp, self.app).shown_key(action)}"
 

@@ -27,6 +27,7 @@ class DialogActions(BaseApp):
         self.push_screen(TierDialog(present), on_chosen)
 
     def action_overrides(self) -> None:
+        """Open the form for the next runs' settings (users, rate, duration and others)."""
         assert self.state.config is not None
 
         def on_chosen(wanted: Settings | None) -> None:
@@ -44,6 +45,7 @@ class DialogActions(BaseApp):
             self.push_screen(SeriesDialog(self.state, self.renderer))
 
     def action_rounds(self) -> None:
+        """Open the results of the election drill's rounds."""
         if self.screen is self.dashboard:
             self.push_screen(RoundsDialog(self.state, self.renderer))
 

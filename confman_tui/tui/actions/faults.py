@@ -35,6 +35,7 @@ class FaultActions(BaseApp):
             self._inject_on_leader(FaultKind.PAUSE)
 
     def action_fault(self) -> None:
+        """Let the user choose a follower and a fault to inject on that follower."""
         offers = [(node, kind) for node in followers(self.state) for kind in fault_kinds(self.state, node)]
 
         def on_chosen(offer: tuple[str, FaultKind] | None) -> None:
@@ -66,10 +67,7 @@ class FaultActions(BaseApp):
                 self.drill_plan = plan
                 self._begin_drill(*plan)
 
-        self.push_screen(
-            DrillDialog(tuple(kinds), *self.drill_plan),
-            on_chosen,
-        )
+        self.push_screen(DrillDialog(tuple(kinds), *self.drill_plan), on_chosen)
 
     def _begin_drill(self, kind: str, rounds: int) -> None:
         def begin() -> None:
@@ -97,7 +95,7 @@ class FaultActions(BaseApp):
         self._preview_and_confirm(preview, cause, f"{what}?", "The fault, and its undo for later:", f"{kind.value} it")
 
     def _preview_and_confirm(
-        self, plan: Callable[[], FaultPlan], inject: Callable[[], None], title: str, what: str, yes: str
+        self, plan: Callable[[], FaultPlan], inject: Callable[[], None], title: str, description: str, yes_label: str
     ) -> None:
         """Preview the fault on a thread (finding a process is slow), confirm it if required, and call ``inject``."""
 
@@ -108,7 +106,7 @@ class FaultActions(BaseApp):
                 self.toast(str(refusal), "warning")
                 return
             if preview.needs_confirmation:
-                dialog = ConfirmDialog(title, (what, *preview.commands), preview.warning, yes)
+                dialog = ConfirmDialog(title, (description, *preview.commands), preview.warning, yes_label)
                 self.push_screen(dialog, lambda sure: inject() if sure else None)
             else:
                 inject()

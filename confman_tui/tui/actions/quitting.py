@@ -17,7 +17,7 @@ from confman_tui.tui.text import clean
 
 
 class QuitActions(BaseApp):
-    """The app's actions for quitting. The TUI closes once the session has ended, or after a time limit."""
+    """Actions for quitting. The TUI closes once the session has ended, or after a timeout."""
 
     quit_without_waiting = False
     skipped_cleanup = ""
@@ -42,7 +42,7 @@ class QuitActions(BaseApp):
         return "\n\n".join(blocks)
 
     def exit_message(self) -> str:
-        """Return a line to print after the summary: what `watch` saw, and shutdown problems. May be empty."""
+        """Return a line to print after the summary: the ``watch`` command's result, and shutdown problems, if any."""
         watched, parts = self.state.watched, []
         if watched is not None:
             parts = [watch_headline(watched, self.options.clock()), f"files in {self.options.output_dir}"]
@@ -83,8 +83,7 @@ class QuitActions(BaseApp):
         self.draw()
 
     def watch_leaving(self) -> None:
-        """Quit now if the shutdown time limit is over. Cleanup progress restarts the limit, unless a signal caused the
-        quit."""
+        """Quit now if shutdown has timed out. Cleanup progress restarts the timeout, except after a signal."""
         if self.closing_since is None:
             return
         now = self.options.clock()

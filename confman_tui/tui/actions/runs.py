@@ -70,7 +70,7 @@ class RunActions(BaseApp):
         self.push_screen(CapacityDialog(offered, self._last_capacity_choice or first, options.max_rate), on_chosen)
 
     def action_sweep(self) -> None:
-        """Prompt for key counts, and measure at each in turn."""
+        """Prompt for key counts, and benchmark the cluster at each count in turn."""
 
         def on_chosen(sizes: tuple[int, ...] | None) -> None:
             if sizes is not None:
@@ -112,6 +112,7 @@ class RunActions(BaseApp):
         self.session.remove_leftovers()
 
     def action_retry(self) -> None:
+        """Look for the cluster again."""
         self.session.retry()
 
     def action_demo(self) -> None:

@@ -42,11 +42,11 @@ class ViewActions(BaseApp):
     def action_zoom_out(self) -> None:
         self._after_zoom(self.window.zoom_out(), "10 min is the longest time shown.")
 
-    def _after_zoom(self, changed: bool, limit: str) -> None:
+    def _after_zoom(self, changed: bool, limit_message: str) -> None:
         if changed:
             self.draw(Panes.CHARTS)
         else:
-            self.toast(limit)
+            self.toast(limit_message)
 
     def action_earlier(self) -> None:
         """Scroll back in time, or jump to the event that is selected in the log."""
@@ -59,11 +59,11 @@ class ViewActions(BaseApp):
     def action_later(self) -> None:
         self._scroll(SCROLL_WINDOW_FRACTION)
 
-    def _scroll(self, share: float) -> None:
+    def _scroll(self, window_fraction: float) -> None:
         now = self.options.clock()
         before = self.window.axis(now).view_key
-        self.window.scroll(share, now, now if self.history.first is None else self.history.first)
-        if share < 0 and self.window.axis(now).view_key == before:
+        self.window.scroll(window_fraction, now, now if self.history.first is None else self.history.first)
+        if window_fraction < 0 and self.window.axis(now).view_key == before:
             self.toast("Nothing earlier is known.")
         self.draw(Panes.ALL)
 

@@ -10,20 +10,19 @@ _SLOTS_PER_S = round(1 / SLOT_S)
 
 
 class AckStore:
-    """Acknowledged writes: in 50 ms slots for the last 15 minutes, then by the second, then by ten seconds."""
+    """Counts acknowledged writes: per 50 ms for 15 minutes, per second for two hours, per ten seconds for a day."""
 
     MAX_SLOTTED_SECONDS = 900
-    MAX_SECONDS = 7_200
-    MAX_TENS = 8_640
-    """The maximum number of ten-second counts that are kept: one day."""
+    MAX_ONE_SECOND_COUNTS = 7_200
+    MAX_TEN_SECOND_COUNTS = 8_640
 
     def __init__(self) -> None:
         self._slots: dict[int, array[int]] = {}
         self._counts_per_second: dict[int, int] = {}
         self._counts_per_ten_seconds: dict[int, int] = {}
 
-    def add(self, start: float, count: int) -> None:
-        slot = round(start / SLOT_S)
+    def add(self, slot_start: float, count: int) -> None:
+        slot = round(slot_start / SLOT_S)
         second, index = divmod(slot, _SLOTS_PER_S)
         slots = self._slots.get(second)
         if slots is None:
@@ -35,22 +34,19 @@ class AckStore:
     def _merge_oldest(self) -> None:
         for second in sorted(self._slots)[:60]:
             self._counts_per_second[second] = self._counts_per_second.get(second, 0) + sum(self._slots.pop(second))
-        if len(self._counts_per_second) > self.MAX_SECONDS:
+        if len(self._counts_per_second) > self.MAX_ONE_SECOND_COUNTS:
             for second in sorted(self._counts_per_second)[:600]:
-                self._counts_per_ten_seconds[second // 10] = self._counts_per_ten_seconds.get(
-                    second // 10, 0
-                ) + self._counts_per_second.pop(second)
-        if len(self._counts_per_ten_seconds) > self.MAX_TENS:
+                earlier = self._counts_per_ten_seconds.get(second // 10, 0)
+                self._counts_per_ten_seconds[second // 10] = earlier + self._counts_per_second.pop(second)
+        if len(self._counts_per_ten_seconds) > self.MAX_TEN_SECOND_COUNTS:
             for ten in sorted(self._counts_per_ten_seconds)[:360]:
                 del self._counts_per_ten_seconds[ten]
 
     def copy(self) -> AckStore:
         clone = AckStore()
         clone._slots = {second: slots[:] for second, slots in self._slots.items()}
-        clone._counts_per_second, clone._counts_per_ten_seconds = (
-            dict(self._counts_per_second),
-            dict(self._counts_per_ten_seconds),
-        )
+        clone._counts_per_second = dict(self._counts_per_second)
+        clone._counts_per_ten_seconds = dict(self._counts_per_ten_seconds)
         return clone
 
     def total(self) -> int:
@@ -64,7 +60,7 @@ class AckStore:
         return len(self._slots) + len(self._counts_per_second) + len(self._counts_per_ten_seconds)
 
     def per_cell(self, start: float, width: float, cells: int) -> list[float]:
-        """Return the count in each cell of ``width`` seconds from ``start``, splitting slots at cell edges."""
+        """Return the count in each of ``cells`` intervals of ``width`` seconds from ``start``, splitting slots."""
         counts = [0.0] * cells
         end = start + cells * width
         by_second = width >= 1.0
@@ -73,25 +69,25 @@ class AckStore:
             if slots is not None and not by_second:
                 for index, count in enumerate(slots):
                     if count:
-                        _add_evenly(counts, (second + index * SLOT_S - start) / width, SLOT_S / width, count)
+                        _spread_over_cells(counts, (second + index * SLOT_S - start) / width, SLOT_S / width, count)
                 continue
             total = sum(slots) if slots is not None else self._counts_per_second.get(second, 0)
             if total:
-                _add_evenly(counts, (second - start) / width, 1 / width, total)
+                _spread_over_cells(counts, (second - start) / width, 1 / width, total)
             elif self._counts_per_ten_seconds:
                 tenth = self._counts_per_ten_seconds.get(second // 10, 0) / 10
                 if tenth:
-                    _add_evenly(counts, (second - start) / width, 1 / width, tenth)
+                    _spread_over_cells(counts, (second - start) / width, 1 / width, tenth)
         return counts
 
 
-def _add_evenly(cells: list[float], at: float, length: float, count: float) -> None:
-    first = math.floor(at)
-    if at + length <= first + 1:
+def _spread_over_cells(cells: list[float], start_cell: float, span_cells: float, count: float) -> None:
+    first = math.floor(start_cell)
+    if start_cell + span_cells <= first + 1:
         if 0 <= first < len(cells):
             cells[first] += count
         return
-    for cell in range(max(first, 0), min(math.ceil(at + length), len(cells))):
-        part = min(at + length, cell + 1) - max(at, cell)
+    for cell in range(max(first, 0), min(math.ceil(start_cell + span_cells), len(cells))):
+        part = min(start_cell + span_cells, cell + 1) - max(start_cell, cell)
         if part > 0:
-            cells[cell] += count * part / length
+            cells[cell] += count * part / span_cells

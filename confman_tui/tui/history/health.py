@@ -1,4 +1,4 @@
-"""The health assessments behind the graphs of `watch`, with bounded memory."""
+"""The cluster's health assessments over time, for the graphs of the ``watch`` command; memory is bounded."""
 
 from __future__ import annotations
 

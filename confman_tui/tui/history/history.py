@@ -24,12 +24,11 @@ POLL_HISTORY_S = 600
 
 @dataclass(slots=True)
 class _PollLatencies:
-    """The slowest poll of each second, for one node."""
+    """One node's slowest poll per second, in seconds. `worst` and `unanswered` are of the current epoch `second`."""
 
     worst_by_second: deque[tuple[int, float | None]]
     second: int = 0
     worst: float | None = None
-    """The slowest poll so far in the current `second`, in seconds."""
     unanswered: bool = False
 
 
@@ -37,9 +36,8 @@ class History:
     def __init__(self) -> None:
         self.nodes: tuple[str, ...] = ()
         self.first: float | None = None
-        """The time of the earliest data."""
         self.account = RunTimeline()
-        """The run's node roles, faults, elections and write downtime over time."""
+        """The timeline of the run: node roles, faults, elections and write downtime."""
         self._samples = SampleStore()
         self._acks = AckStore()
         self.reads = ReadStore()
@@ -101,9 +99,11 @@ class History:
             self.nodes = tuple(node.node for node in view.nodes)
         for node in view.nodes:
             if node.state is not NodeState.UNKNOWN:
-                self._note_latency(node.node, view.at, None if node.state in NO_RESPONSE_STATES else node.latency_s)
+                self._record_poll_latency(
+                    node.node, view.at, None if node.state in NO_RESPONSE_STATES else node.latency_s
+                )
 
-    def _note_latency(self, node: str, at: float, latency: float | None) -> None:
+    def _record_poll_latency(self, node: str, at: float, latency: float | None) -> None:
         health = self._polls.setdefault(node, _PollLatencies(deque(maxlen=POLL_HISTORY_S), second=int(at)))
         if int(at) > health.second:
             health.worst_by_second.append((health.second, None if health.unanswered else health.worst))
@@ -146,6 +146,7 @@ class History:
         return found if seconds <= 1.0 else merge_buckets(found, seconds)
 
     def acks_per_cell(self, start: float, width: float, cells: int) -> list[float]:
+        """Return the acknowledged writes in each of ``cells`` intervals of ``width`` seconds from ``start``."""
         return self._acks.per_cell(start, width, cells)
 
     def scenarios(self, start: float, end: float) -> tuple[ScenarioSpan, ...]:

@@ -31,7 +31,6 @@ class Moment:
     acks_per_s: float
     """Acknowledged writes in the second around the moment."""
     bucket: SecondsBucket | None
-    """The request metrics of the period that contains the moment."""
     outage: Outage | None
     faults: tuple[Fault, ...]
     """The faults within half a second of the moment."""

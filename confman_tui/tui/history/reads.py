@@ -14,12 +14,11 @@ MAX_STALE_READS = 2_000
 
 @dataclass(frozen=True, slots=True)
 class ReadCounts:
-    """The numbers of fresh, stale and refused reads in one period."""
+    """The numbers of reads in one period. ``refused``: without a response, or sent to a node that does not serve."""
 
     fresh: float = 0.0
     stale: float = 0.0
     refused: float = 0.0
-    """Reads without a response, or sent to a node that does not serve."""
 
 
 class ReadStore:
@@ -45,6 +44,7 @@ class ReadStore:
         return clone
 
     def per_cell(self, start: float, width: float, cells: int) -> list[ReadCounts]:
+        """Return the counts in each of ``cells`` intervals of ``width`` seconds from ``start`` (epoch seconds)."""
         found = [store.per_cell(start, width, cells) for store in self._stores]
         return [ReadCounts(*counts) for counts in zip(*found, strict=True)]
 
@@ -53,5 +53,4 @@ class ReadStore:
         return [one for one in self._stale if start <= one.at < end]
 
     def oldest(self, start: float, end: float) -> StaleRead | None:
-        """Return the stale read in this period that returned the most outdated value."""
         return max(self.stale(start, end), key=lambda stale: stale.age_s or 0.0, default=None)

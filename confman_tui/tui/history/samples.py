@@ -24,10 +24,9 @@ def merge_buckets(buckets: list[SecondsBucket], seconds: float) -> list[SecondsB
 
 
 class SampleStore:
-    """The samples of all scenarios: by the second for the last 15 minutes, coarser before."""
+    """Stores per-second request metrics: unmerged for the last 15 minutes, in coarser buckets before that."""
 
     FINE = 900
-    """The number of recent one-second buckets that are kept unmerged."""
     TIERS = ((5.0, 1_500), (30.0, 3_000))
     """(seconds per bucket, maximum buckets) for older samples: two hours, then a day."""
 

@@ -1,4 +1,4 @@
-"""Decides which actions are available now, and words the reason why the others are not."""
+"""Decides which actions are available now, and explains why the others are not."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class KeyContext:
     frozen: bool = False
     has_hidden_graph: bool = False
     table_is_a_page: bool = False
-    """Whether the screen is so small that the scenario table and graphs take turns."""
+    """Whether the terminal is so small that it shows either the scenario table or the graphs."""
     graphs_shown: bool = True
     log_shown: bool = True
     live: bool = True
@@ -49,28 +49,19 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
         return None if action == "quit" else f"Quitting; {shown_key('quit', state.keymap)} quits at once."
     if state.watched is not None and action in WRITING_ACTIONS:
         return "`confman-tui watch` is read-only: start without `watch` to run load or inject faults."
-    if action.startswith(RUN_PREFIX) or action in (
-        "suite",
-        "workload",
-        "capacity",
-        "drill",
-        "sweep",
-        "overrides",
-        "tier",
-        "leftovers",
-        "put_back",
-    ):
+    load_actions = ("suite", "workload", "capacity", "drill", "sweep", "overrides", "tier", "leftovers", "put_back")
+    if action.startswith(RUN_PREFIX) or action in load_actions:
         return _why_no_load(action, state)
     if action in ("kill", "pause", "isolate", "partition", "fault", "revive"):
         return _why_no_fault(action, state)
     match action:
         case "rate_down" | "rate_up":
-            return _why_no_rate(state)
+            return _why_no_rate_change(state)
         case "stop" if not state.busy and state.phase not in (Phase.FINDING, Phase.STARTING):
             return "There is nothing to stop."
         case "stop" if state.phase is Phase.STOPPING:
             return "It is already stopping, and waits for requests in flight."
-        case "demo" if state.phase is Phase.FINDING and _nothing_listens(state):
+        case "demo" if state.phase is Phase.FINDING and _all_connections_refused(state):
             return None
         case "retry" | "demo" if state.phase is not Phase.OFFLINE:
             return "This is only available while no cluster is connected."
@@ -107,8 +98,7 @@ def why_history_unavailable(state: UiState) -> str | None:
     return f"Not during {what}: reading saved runs would slow the load; {shown_key('stop', state.keymap)} stops it."
 
 
-def _nothing_listens(state: UiState) -> bool:
-    """Return whether every node refused the connection, so that waiting is pointless."""
+def _all_connections_refused(state: UiState) -> bool:
     view = state.view
     return view is not None and all(node.state is NodeState.REFUSED for node in view.nodes)
 
@@ -155,7 +145,7 @@ def _why_no_drill(state: UiState) -> str | None:
     return None
 
 
-def _why_no_rate(state: UiState) -> str | None:
+def _why_no_rate_change(state: UiState) -> str | None:
     if state.searching_capacity:
         return "The capacity search chooses the rate."
     settings = shown_key("overrides", state.keymap)

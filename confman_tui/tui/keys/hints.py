@@ -1,4 +1,4 @@
-"""The entries of the key bar."""
+"""Builds the key bar's entries: the keys that are available now, with their labels."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from confman_tui.tui.keys.table import ACTIONS, DASHBOARD_KEYS, RUN_PREFIX, Acti
 from confman_tui.tui.node_names import name_of
 
 WhyNot = Callable[[str, KeyContext], str | None]
+"""Takes an action's ID and the context; returns why the action is unavailable, or None if it is available."""
 CHOOSE_RUN = "choose_run"
 """The action of the key bar's entry for all scenarios: it lets the user choose which to run."""
 
@@ -33,8 +34,6 @@ def label(action: Action, context: KeyContext) -> str:
 
 @dataclass(frozen=True, slots=True)
 class KeyHint:
-    """One entry of the key bar."""
-
     key: str
     label: str
     rank: int

@@ -14,7 +14,7 @@ RUN_PREFIX = "run."
 
 @dataclass(frozen=True, slots=True)
 class Action:
-    """One action. Its id is the name under which the settings file remaps its key."""
+    """An action that a key triggers. The settings file remaps the key by ``id``; ``section`` is its heading in help."""
 
     id: str
     key: str
@@ -23,7 +23,7 @@ class Action:
     help: str
     section: str
     rank: int
-    """The key bar drops the highest rank first; 99 never appears in it."""
+    """A narrow key bar drops the action with the highest rank first; rank 99 is never shown there."""
     textual_action: str = ""
     """Textual's action string, with its argument if any, where it differs from the id."""
 
@@ -89,14 +89,7 @@ ACTIONS: tuple[Action, ...] = (
     Action("details", "enter", "details", "Detailed results of the selected scenario", "View", 3),
     Action("history", "h", "history", "Run history: open, compare, label, delete, report", "View", 10),
     Action("hold", "space", "hold view", "Freeze the view, not the collection; press again to resume", "View", 7),
-    Action(
-        "graphs",
-        "t",
-        "other graph",
-        "Show the next graph or, on a small screen, the scenario table",
-        "View",
-        6,
-    ),
+    Action("graphs", "t", "other graph", "Show the next graph or, on a small screen, the scenario table", "View", 6),
     Action("percentiles", "j", "percentiles", "Show or hide p95 and the maximum in the latency graph", "View", 15),
     Action("zoom_in", "plus", "zoom", "Show less time, down to 15 s", "View", 13),
     Action("zoom_out", "minus", "zoom", "Show more time, up to 10 min", "View", 13),
@@ -167,7 +160,7 @@ def binding_ids() -> frozenset[str]:
 
 
 def display(key: str) -> str:
-    """Return a key as it is displayed: the first of several, or a dash for none."""
+    """Format comma-separated Textual key names for display: the first key, or a dash if there is none."""
     if not key:
         return "–"
     first = key.split(",")[0].strip()

@@ -29,9 +29,9 @@ FEED_INTERVAL_S = 0.1
 JUMP_LEAD_S = 2.0
 """A jump to an election stops this long before it, so that the election's beginning can be seen."""
 JUMP_SLACK_S = 1.0
-"""A jump to the previous election skips an election that was jumped to within this time."""
+"""A jump to the previous election skips an election whose jump target is less than this many seconds ago."""
 MAX_TOAST_SPEED = 4.0
-"""At higher speeds nobody could read toasts."""
+"""The highest playback speed at which toasts are shown; nobody could read them at higher speeds."""
 _TOAST_EVENTS = (NoticeGiven, VerificationEnded, LateWritesFound, GeneratorLimitReached)
 
 
@@ -46,6 +46,7 @@ class RecordedLag(LagMeter):
         """Do nothing: no lag is measured."""
 
     def worst(self) -> float:
+        """Return the lag, in seconds, that was recorded at the replay's current position."""
         return self.seconds
 
 
@@ -79,15 +80,15 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
 
     def on_mount(self) -> None:
         # the panes, which show the state before the recording's start, are mounted later
-        self.call_after_refresh(self._begin)
+        self.call_after_refresh(self._start_playback)
 
-    def _begin(self) -> None:
+    def _start_playback(self) -> None:
         self.seek(self.recording.start)
-        self.set_interval(FEED_INTERVAL_S, self._feed)
+        self.set_interval(FEED_INTERVAL_S, self._apply_due_events)
         if self.recording.remark:
             self.toast(self.recording.remark, "warning")
 
-    def _feed(self) -> None:
+    def _apply_due_events(self) -> None:
         if not self.clock.paused:
             self.on_events_arrived(EventsArrived())
 
@@ -154,10 +155,10 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         going = "restart" if self.clock.ended else "resume" if self.clock.paused else "pause"
         return tuple(replace(hint, label=going) if hint.action == "replay.pause" else hint for hint in found)
 
-    def _adjacent_election(self, step: int) -> Bookmark | None:
+    def _adjacent_election(self, direction: int) -> Bookmark | None:
         here = self.clock()
         marks = self.keyframes.elections
-        if step > 0:
+        if direction > 0:
             # the election jumped to is still ahead, since a jump stops before it
             after = self._last_jump_target if here < self._last_jump_target <= here + JUMP_LEAD_S + 0.001 else here
             return next((mark for mark in marks if mark.at > after), None)
@@ -171,19 +172,20 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
             self.clock.pause(not self.clock.paused)
         self.draw()
 
-    def action_replay_speed(self, step: int) -> None:
-        if not self.clock.change_speed(step):
-            self.toast("64 × is the fastest." if step > 0 else "0.25 × is the slowest.")
+    def action_replay_speed(self, direction: int) -> None:
+        if not self.clock.change_speed(direction):
+            self.toast("64 × is the fastest." if direction > 0 else "0.25 × is the slowest.")
         self.draw()
 
-    def action_replay_by(self, seconds: float) -> None:
-        self.seek(self.clock() + seconds)
+    def action_replay_by(self, offset_s: float) -> None:
+        self.seek(self.clock() + offset_s)
 
     def action_replay_tenth(self, tenth: int) -> None:
+        """Jump to ``tenth`` tenths of the recording's length."""
         self.seek(self.recording.start + self.recording.seconds * tenth / 10)
 
-    def action_replay_election(self, step: int) -> None:
-        mark = self._adjacent_election(step)
+    def action_replay_election(self, direction: int) -> None:
+        mark = self._adjacent_election(direction)
         if mark is not None:
             self._last_jump_target = mark.at
             self.seek(mark.at - JUMP_LEAD_S)

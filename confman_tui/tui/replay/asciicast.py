@@ -40,17 +40,17 @@ class Asciicast:
             text = _SETUP_TERMINAL + text
         self._rows = list(rows)
         if text:
-            self._event(at, "o", text)
+            self._add_event(at, "o", text)
 
     def mark(self, at: float, label: str) -> None:
-        self._event(at, "m", label)
+        self._add_event(at, "m", label)
 
     def end(self, at: float) -> bytes:
-        self._event(at, "o", _RESTORE_TERMINAL)
-        self._event(at, "x", "0")
+        self._add_event(at, "o", _RESTORE_TERMINAL)
+        self._add_event(at, "x", "0")
         return b"".join(line + b"\n" for line in self._lines)
 
-    def _event(self, at: float, code: str, text: str) -> None:
+    def _add_event(self, at: float, code: str, text: str) -> None:
         # differences between whole milliseconds, so that rounding errors don't add up
         now_ms = max(self._now_ms, round(at * 1000))
         line = msgspec.json.encode(((now_ms - self._now_ms) / 1000, code, text))

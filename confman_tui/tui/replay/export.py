@@ -35,7 +35,7 @@ NEAR_MARK_BEFORE_S, NEAR_MARK_AFTER_S = 1.0, 6.0
 """Seconds around a fault or an election that count as near."""
 GRAPH_TIMEOUT_S = 5.0
 _FRAMES_PER_LOG_LINE = 50
-_POLL_S = 0.004
+_GRAPH_POLL_INTERVAL_S = 0.004
 _MAX_MARKER_LENGTH = 200
 
 
@@ -57,11 +57,11 @@ def run_export(settings: Settings) -> tuple[str, int]:
     return f"recording: {path}", EXIT_OK
 
 
-def _print_progress(done: int, of: int) -> None:
+def _print_progress(done: int, total: int) -> None:
     if sys.stderr.isatty():
-        sys.stderr.write(f"\r{PROGRAM}: frame {done} of {of}" + ("\n" if done == of else ""))
+        sys.stderr.write(f"\r{PROGRAM}: frame {done} of {total}" + ("\n" if done == total else ""))
     elif done % _FRAMES_PER_LOG_LINE == 0:
-        sys.stderr.write(f"{PROGRAM}: frame {done} of {of}\n")
+        sys.stderr.write(f"{PROGRAM}: frame {done} of {total}\n")
     sys.stderr.flush()
 
 
@@ -98,9 +98,10 @@ async def record(
     size: tuple[int, int],
     title: str,
     command: str,
-    report: Callable[[int, int], object] = lambda done, of: None,
+    report: Callable[[int, int], object] = lambda done, total: None,
 ) -> bytes:
-    """Return the asciicast at ``size`` (columns, rows), or raise `ResultsError`. ``report`` gets (done, total)."""
+    """Render the recording as an asciicast of ``size`` (columns, rows), or raise `ResultsError`. ``title`` and
+    ``command`` go into its header; ``report`` is called with (frames done, total frames)."""
     passed = 0.0
     app = ReplayApp(recording, options, real=lambda: passed)
     marks = sorted((*app.keyframes.faults, *app.keyframes.elections), key=lambda mark: mark.at)
@@ -131,7 +132,7 @@ async def record(
 
 
 async def _wait_for_graphs(app: ReplayApp) -> None:
-    for _ in range(round(GRAPH_TIMEOUT_S / _POLL_S)):
+    for _ in range(round(GRAPH_TIMEOUT_S / _GRAPH_POLL_INTERVAL_S)):
         if app.renderer.idle:
             return
-        await asyncio.sleep(_POLL_S)
+        await asyncio.sleep(_GRAPH_POLL_INTERVAL_S)

@@ -33,8 +33,7 @@ class CapacityDialog(AskDialog[CapacityChoice]):
     YES = "start the search"
 
     def __init__(self, scenarios: Sequence[Scenario], last: CapacityChoice, flag_rate: float | None = None) -> None:
-        """Prefill the form from ``last``. ``flag_rate`` is ``--max-rate``. A ``--workload`` must be last in
-        ``scenarios``."""
+        """Prefill from ``last`` and ``flag_rate`` (``--max-rate``). A ``--workload`` must be the last scenario."""
         super().__init__()
         self._scenarios = scenarios
         self._last = last

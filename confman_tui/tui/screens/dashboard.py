@@ -164,9 +164,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         return (*pages, ()) if self.table_is_a_page else tuple(pages)
 
     @property
-    def _page(self) -> tuple[TimeGraph, ...]:
-        """The page of graphs to show: the one that contains the last graph of the user's chosen page, else the
-        first."""
+    def _current_page(self) -> tuple[TimeGraph, ...]:
+        """The graphs to show: the page with the last graph of the user's chosen page, else the first page."""
         pages, wanted = self._graph_pages, self._chosen_page
         if wanted is None:
             return pages[0]
@@ -174,7 +173,7 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     @property
     def table_is_a_page(self) -> bool:
-        """Whether the scenario table takes turns with the graphs."""
+        """Whether the terminal is so small that it shows either the scenario table or the graphs."""
         return self.plan is not None and self.plan.graph_count > 0 and not self.plan.table and not self._read_only
 
     def selected(self, state: UiState) -> Row | None:
@@ -184,7 +183,7 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     def switch_graph(self) -> None:
         pages = self._graph_pages
-        self._chosen_page = pages[(pages.index(self._page) + 1) % len(pages)]
+        self._chosen_page = pages[(pages.index(self._current_page) + 1) % len(pages)]
         self.lay_out(force=True)
 
     def action_move(self, rows: int) -> None:
@@ -223,79 +222,75 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     _layout_width = 0
 
-    def _apply_plan(self, wanted: Plan, width: int) -> None:
-        away, chosen = self._is_offline, self._page
+    def _apply_plan(self, layout: Plan, width: int) -> None:
+        away, chosen = self._is_offline, self._current_page
         if not chosen:
-            wanted = with_table(wanted)
+            layout = with_table(layout)
         rows = {
-            self.header: wanted.header,
-            self.cards: 0 if self._member_rows else wanted.cards,
-            self.members: wanted.cards if self._member_rows else 0,
-            self.timeline: wanted.timeline,
-            self.elections: wanted.elections,
-            self.running_row: wanted.running,
-            self.last_event: wanted.last_event,
-            self.keys: wanted.keys,
+            self.header: layout.header,
+            self.cards: 0 if self._member_rows else layout.cards,
+            self.members: layout.cards if self._member_rows else 0,
+            self.timeline: layout.timeline,
+            self.elections: layout.elections,
+            self.running_row: layout.running,
+            self.last_event: layout.last_event,
+            self.keys: layout.keys,
         }
         for pane, height in rows.items():
             pane.display = height > 0
             pane.styles.height = height
-        self.cards.styles.grid_size_columns = wanted.card_columns
-        self.cards.styles.grid_rows = f"{wanted.card_lines}" if wanted.card_lines else None
-        self.timeline.set_class(wanted.framed, "framed")
+        self.cards.styles.grid_size_columns = layout.card_columns
+        self.cards.styles.grid_rows = f"{layout.card_lines}" if layout.card_lines else None
+        self.timeline.set_class(layout.framed, "framed")
         # The panel with the attempts and their errors needs the rows more than empty lanes do.
-        self.timeline.display = wanted.timeline > 0 and not (away and self.app.size.height < OFFLINE_TIMELINE_HEIGHT)
-        self._graphs.display = wanted.graph_count > 0 and not away
-        self.threshold_row.display = wanted.thresholds > 0 and not away
+        self.timeline.display = layout.timeline > 0 and not (away and self.app.size.height < OFFLINE_TIMELINE_HEIGHT)
+        self._graphs.display = layout.graph_count > 0 and not away
+        self.threshold_row.display = layout.thresholds > 0 and not away
         # in a small terminal the running row shows it
-        self.last_run.display = self._run_is_over and self._graphs.display and wanted.table > 0
-        self._graphs.styles.height = wanted.graphs - self.last_run.display
-        self._place_graphs(wanted, chosen)
-        self.elections.display = wanted.elections > 0 and not away
-        beside = wanted.log_beside
-        self._table_and_log.display = (wanted.table > 0 or wanted.log > 0) and not away
-        self._table_and_log.styles.height = max(wanted.table, wanted.log) if beside else wanted.table + wanted.log
+        self.last_run.display = self._run_is_over and self._graphs.display and layout.table > 0
+        self._graphs.styles.height = layout.graphs - self.last_run.display
+        self._place_graphs(layout, chosen)
+        self.elections.display = layout.elections > 0 and not away
+        beside = layout.log_beside
+        self._table_and_log.display = (layout.table > 0 or layout.log > 0) and not away
+        self._table_and_log.styles.height = max(layout.table, layout.log) if beside else layout.table + layout.log
         # Toasts may cover old data on the left of lanes and graphs, but not the present, nor the log's line with the
         # same text.
         self.set_class(self._graphs.display or self._table_and_log.display, "notes-left")
-        self.set_class(wanted.graphs_beside, "notes-narrow")
-        under = wanted.keys + wanted.last_event + wanted.running
+        self.set_class(layout.graphs_beside, "notes-narrow")
+        under = layout.keys + layout.last_event + layout.running
         if self._table_and_log.display:
-            under += max(wanted.table, wanted.log) if beside else wanted.table + wanted.log
+            under += max(layout.table, layout.log) if beside else layout.table + layout.log
         for rack in self.query("ToastRack"):
             rack.styles.margin = (0, 0, under, 0)
         self._table_and_log.set_class(beside, "beside")
-        self.table.display = wanted.table > 0
-        self.log_pane.display = wanted.log > 0
+        self.table.display = layout.table > 0
+        self.log_pane.display = layout.log > 0
         share, low, high = TABLE_SHARE
         self.table.styles.width = max(low, min(high, int(width * share))) if beside else width
-        self.table.styles.height = wanted.table
-        self.log_pane.styles.height = wanted.log
-        self.running_row.display = wanted.running > 0 and not away
+        self.table.styles.height = layout.table
+        self.log_pane.styles.height = layout.log
+        self.running_row.display = layout.running > 0 and not away
         self.running_row.lists_scenarios = not (self._graphs.display and self.throughput.display)
         self.offline.display = away
 
-    def _place_graphs(self, wanted: Plan, chosen: tuple[TimeGraph, ...]) -> None:
-        self._graphs.set_class(wanted.graphs_beside, "beside")
-        self._graphs.set_class(len(chosen) > 2, "grid")
+    def _place_graphs(self, layout: Plan, page: tuple[TimeGraph, ...]) -> None:
+        self._graphs.set_class(layout.graphs_beside, "beside")
+        self._graphs.set_class(len(page) > 2, "grid")
         for time_graph in self._time_graphs:
-            time_graph.display = time_graph in chosen
-            time_graph.set_class(len(chosen) == 3 and time_graph is chosen[0], "whole-row")
-        self.histogram.display = wanted.histogram
+            time_graph.display = time_graph in page
+            time_graph.set_class(len(page) == 3 and time_graph is page[0], "whole-row")
+        self.histogram.display = layout.histogram
         for graph in (*self._time_graphs, self.histogram):
             # only its title tells one graph of a watch from the others
-            graph.set_class(wanted.framed or self._read_only, "framed")
+            graph.set_class(layout.framed or self._read_only, "framed")
 
     def show(self, frame: Frame, live: Frame, key_hints: tuple[KeyHint, ...]) -> None:
-        """Pass ``frame`` to the visible text panes. The header and offline panel get ``live``, which is never
-        frozen."""
+        """Pass ``frame`` to the visible text panes; header and offline panel get ``live``, the never-frozen frame."""
         nodes, away = live.history.nodes, offline.is_offline(frame.state)
         drills, run_is_over = frame.state.drill_row.started is not None, frame.state.last is not None
-        wanted, reads, metrics = (
-            bool(frame.state.thresholds),
-            live.history.reads.has_reads,
-            live.history.metrics.has_activity,
-        )
+        thresholds = bool(frame.state.thresholds)
+        reads, metrics = live.history.reads.has_reads, live.history.metrics.has_activity
         if self._read_only and (health := frame.state.health) is not None:
             self._member_rows = len(health.members)
             self._reported_vitals = tuple(
@@ -306,31 +301,15 @@ class Dashboard(ScreenUnderDialogs[None]):
             self._unsupported = frame.state.unsupported
             keys = self.running_row.start_keys = hints.scenario_keys_text(frame.state.keymap, self._unsupported)
             self.throughput.idle_texts = short_menu(frame.state, keys), long_menu(frame.state)
-        shape = (
-            nodes,
-            away,
-            drills,
-            run_is_over,
-            wanted,
-            reads,
-            metrics,
-            self._member_rows,
-            self._reported_vitals,
-            self._scenario_count,
-        )
+        contents = (self._member_rows, self._reported_vitals, self._scenario_count)
+        shape = (nodes, away, drills, run_is_over, thresholds, reads, metrics, *contents)
         if frame.history.streaming != self._has_watchers_and_leases:  # show their graph without a key press
             self._has_watchers_and_leases, self._chosen_page, self._layout_inputs = frame.history.streaming, None, None
         if shape != self._layout_inputs:
             self._layout_inputs = shape
-            (
-                self._shown_nodes,
-                self._is_offline,
-                self._has_drill_row,
-                self._run_is_over,
-                self._has_thresholds,
-                self._has_reads_lane,
-            ) = shape[:6]
-            self._has_node_metrics = metrics
+            self._shown_nodes, self._is_offline, self._has_drill_row = nodes, away, drills
+            self._run_is_over, self._has_thresholds = run_is_over, thresholds
+            self._has_reads_lane, self._has_node_metrics = reads, metrics
             self.lay_out(force=True)
         assert self.plan is not None
         self.header.show(live)

@@ -36,7 +36,7 @@ from confman_tui.tui.verdict import sentence
 
 
 class DetailsDialog(ResultDialog):
-    """A scenario's metrics: of the present run so far, or of the last finished run."""
+    """Shows a scenario's metrics: of the current run so far, or of the last finished run."""
 
     def __init__(self, row: Row, names: Mapping[str, str], renderer: ChartRenderer) -> None:
         super().__init__(renderer)
@@ -89,13 +89,12 @@ class DetailsDialog(ResultDialog):
                 tables.requests_per_node_table(row.per_node, name),
             ]
         outcome = result.outcome
-        left: list[Block] = [
-            operations_table(result),
-            tables.run_table(result),
-            thresholds,
+        left: list[Block] = [operations_table(result), tables.run_table(result), thresholds]
+        left += [
             tables.latency_table(result),
+            tables.first_seconds_table(result),
+            tables.repeat_statistics_table(result),
         ]
-        left += [tables.first_seconds_table(result), tables.repeat_statistics_table(result)]
         left += [text_block((comparison_line(result), "plain")), tables.verification_table(result.verification, name)]
         return left, [
             tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests),

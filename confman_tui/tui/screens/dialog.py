@@ -22,8 +22,8 @@ class DialogHost(Protocol):
     def shown_key(self, action: str) -> str:
         """Return an action's key as it is displayed."""
 
-    def copy(self, text: str, what: str) -> None:
-        """Copy the text to the clipboard, and report the outcome in a toast that calls the text ``what``."""
+    def copy(self, text: str, label: str) -> None:
+        """Copy ``text`` to the clipboard, and report the outcome in a toast, where ``label`` describes the text."""
 
 
 class Box(VerticalScroll):
@@ -49,6 +49,7 @@ class Dialog(ModalScreen[Result]):
         self.dismiss(None)
 
     def interrupt(self) -> None:
+        """Handle ^C by closing the dialog."""
         self.dismiss(None)
 
     def action_copy_text(self) -> None:

@@ -19,7 +19,7 @@ from confman_tui.tui.widgets.log_pane import lines_of
 MAX_EVENTS = 300
 """Showing more events would slow the TUI."""
 MAX_INDENTED_ROWS = 8
-"""An event with more rows than this continues at the left edge."""
+"""An event that needs more rows than this is wrapped with almost no indent, to save rows."""
 
 
 class EventsDialog(Dialog[None]):

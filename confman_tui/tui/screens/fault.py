@@ -1,4 +1,4 @@
-"""The dialog that chooses a follower and a fault for it, and the one that chooses a link to cut."""
+"""The dialogs that choose a fault to inject on a follower, and a link between nodes to cut."""
 
 from __future__ import annotations
 

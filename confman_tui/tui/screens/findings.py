@@ -33,11 +33,11 @@ def _evidence_lines(finding: Finding, width: int, look: ThemeStyles) -> list[Con
 
 
 class CheckDialog(ResultDialog):
-    """Shows the findings of ``check RUN``, by run ID."""
+    """Shows the findings of checking saved runs again, as ``confman-tui check`` does."""
 
-    def __init__(self, checked: Mapping[str, Sequence[Finding]], renderer: ChartRenderer) -> None:
+    def __init__(self, findings_by_run_id: Mapping[str, Sequence[Finding]], renderer: ChartRenderer) -> None:
         super().__init__(renderer)
-        self._findings_by_run_id = checked
+        self._findings_by_run_id = findings_by_run_id
 
     def compose(self) -> ComposeResult:
         with Box("checked again from the saved history", self.border_keys, wide=True, id="check-text"):

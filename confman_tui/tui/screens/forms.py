@@ -25,7 +25,6 @@ class AskDialog(Dialog[Result]):
     """A form: a dialog with a text, validated fields and two buttons."""
 
     YES = "start"
-    """The label of the submit button; `NO` is that of the cancel button."""
     NO = "cancel"
 
     def field(self, name: str, value: str, hint: str, placeholder: str = "") -> ComposeResult:
@@ -66,6 +65,8 @@ class AskDialog(Dialog[Result]):
 
 
 class DrillDialog(AskDialog[tuple[str, int]]):
+    """The form that starts an election drill; its result is (fault kind, number of rounds)."""
+
     YES = "start the drill"
 
     def __init__(self, kinds: tuple[str, ...], present: str, rounds: int) -> None:

@@ -19,7 +19,7 @@ from confman_tui.tui.textual_hacks import CrashKeepingApp, ScreenUnderDialogs
 
 MIN_WIDTH_FOR_CONTENTS = 140
 """In a terminal at least this wide, the table of contents is shown when the manual opens."""
-_TABLE = re.compile(r"^\| (?:flag|field|column) \|.*\n\|-.*\n((?:\|.*\n)+)", re.MULTILINE)
+_REFERENCE_TABLE_PATTERN = re.compile(r"^\| (?:flag|field|column) \|.*\n\|-.*\n((?:\|.*\n)+)", re.MULTILINE)
 
 
 def compact_tables(page: str) -> str:
@@ -29,7 +29,7 @@ def compact_tables(page: str) -> str:
         first, *others = (cell.strip().replace(r"\|", "|") for cell in re.split(r"(?<!\\)\|", row)[1:-1])
         return f"**{first}** {' · '.join(filter(None, others))}"
 
-    return _TABLE.sub(lambda table: "  \n".join(map(line, table[1].splitlines())) + "\n", page)
+    return _REFERENCE_TABLE_PATTERN.sub(lambda table: "  \n".join(map(line, table[1].splitlines())) + "\n", page)
 
 
 class PageViewer(MarkdownViewer):
@@ -123,10 +123,12 @@ class ManualApp(CrashKeepingApp):
     def get_default_screen(self) -> ManualScreen:
         return ManualScreen(self._topic)
 
-    def copy(self, text: str, what: str) -> None:
+    def copy(self, text: str, label: str) -> None:
         self.copy_to_clipboard(text)
 
     def show(self) -> int:
+        """Run the app and return its exit code; re-raise an unexpected exception."""
+
         def leave(signal_name: str) -> None:
             self.exit(EXIT_INTERRUPTED)
 

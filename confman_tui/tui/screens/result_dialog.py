@@ -20,7 +20,7 @@ from confman_tui.tui.text import clean, wrap
 from confman_tui.tui.widgets.graphs.graph import ResultGraph
 
 BESIDE_WIDTH, LOW_HEIGHT = 104, 32
-"""From this terminal width on, parts are side by side; below this height, graphs are flatter."""
+"""From this terminal width on, the dialog has two columns; below this terminal height, graphs get fewer rows."""
 _MAX_WRAPPED_LINES = 12
 
 Block = Table | Callable[[int, ThemeStyles], list[Content]]
@@ -41,7 +41,7 @@ class ResultDialog(Dialog[None]):
         """Return a value that changes whenever the dialog must be filled again."""
 
     def show(self) -> None:
-        """Fill the dialog, using `write` and `draw`."""
+        """Fill the dialog; subclasses do so with `write` and `draw`."""
 
     def on_mount(self) -> None:
         self.query_one(Box).focus()
@@ -66,6 +66,7 @@ class ResultDialog(Dialog[None]):
         text.update(Content("\n\n").join(Content("\n").join(lines) for lines in parts if lines))
 
     def draw(self, graphs: Sequence[Graph | None]) -> None:
+        """Show the graphs in the ``graphs`` container, skipping None."""
         place, shown = self.query_one("#graphs"), list(filter(None, graphs))
         widgets = list(place.query(ResultGraph))
         more = [ResultGraph(self._renderer) for _ in shown[len(widgets) :]]

@@ -21,7 +21,7 @@ class Batch:
         return replace(self, results=(*earlier, result)) if len(self.names) > 1 else self
 
     def position(self, name: str) -> str:
-        """Return ``2 of 5``; empty for a scenario that runs alone."""
+        """Return the scenario's position as text, such as ``2 of 5``; empty for a scenario that runs alone."""
         together = len(self.names) > 1 and name in self.names
         return f"{self.names.index(name) + 1} of {len(self.names)}" if together else ""
 

@@ -47,7 +47,7 @@ class LogLine(EventLine):
 
     @property
     def shown_at(self) -> int:
-        """The time in hundredths of a second, the precision that is displayed. Lines are sorted by it."""
+        """The epoch time in hundredths of a second, as displayed; the sort key of lines."""
         return round(self.at * 1000) // 10
 
     @property
@@ -65,7 +65,7 @@ class EventLog:
     def add(self, line: LogLine) -> None:
         self.revision += 1
         if line.election is not None:
-            self._drop_outdated_cards(line.election.origin)
+            self._drop_outdated_election_lines(line.election.origin)
         place = len(self.lines)
         while place and self.lines[place - 1].shown_at > line.shown_at:
             place -= 1
@@ -79,10 +79,10 @@ class EventLog:
             place -= 1
         self.lines.insert(place, line)
 
-    def _drop_outdated_cards(self, origin: float) -> None:
+    def _drop_outdated_election_lines(self, election_start: float) -> None:
         for place in range(len(self.lines) - 1, -1, -1):
             election = self.lines[place].election
-            if election is not None and (election.origin == origin or self.lines[place].ongoing):
+            if election is not None and (election.origin == election_start or self.lines[place].ongoing):
                 del self.lines[place]
 
     def rename_nodes(self, names: Mapping[str, str]) -> None:
@@ -136,9 +136,11 @@ _ELECTION_STEP_FACTS = frozenset(
     }
 )
 _BEFORE_ELECTION_S, _AFTER_ELECTION_S = 0.1, 1.0
+"""Lines up to this many seconds before an election's start, or after its end, can be its steps."""
 
 
 def _election_step_node(event: Event) -> str | None:
+    """Return the event's value for `LogLine.step_of`."""
     match event:
         case FactObserved(fact) if fact.kind in _ELECTION_STEP_FACTS:
             return ""

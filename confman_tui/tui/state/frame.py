@@ -19,7 +19,7 @@ class ReplayPosition:
 
 @dataclass(frozen=True, slots=True)
 class Frame:
-    """The inputs of one drawing; each pane uses what it needs."""
+    """A snapshot from which the panes are drawn. Times are epoch seconds; ``replay`` is None in a live session."""
 
     state: UiState
     history: History
@@ -28,6 +28,4 @@ class Frame:
     """Events that have arrived since the view was frozen; None while it is live."""
     screen_lag_s: float = 0.0
     closing_since: float | None = None
-    """When quitting began; None until then."""
     replay: ReplayPosition | None = None
-    """None for a live session."""

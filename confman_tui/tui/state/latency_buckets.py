@@ -33,6 +33,7 @@ class LatencyBuckets:
 
 
 def sum_buckets(seconds: Iterable[LatencyBuckets]) -> list[tuple[int, int]]:
+    """Return the sorted (bucket's lower bound in µs, requests) pairs of all these seconds together."""
     whole: Counter[int] = Counter()
     for second in seconds:
         whole.update(second.buckets)

@@ -39,10 +39,8 @@ class Row:
     generator: GeneratorSample | None = None
     requests: int = 0
     failed: Counter[Cause] = field(default_factory=Counter)
-    """The number of failed requests so far, by cause."""
     error_texts: Counter[str] = field(default_factory=Counter)
     per_node: Counter[str] = field(default_factory=Counter)
-    """The number of requests so far, by node."""
     max_us: int | None = None
     recent_latencies: deque[LatencyBuckets] = field(default_factory=lambda: deque(maxlen=LIVE_HISTOGRAM_S))
     result: ScenarioResult | None = None
@@ -103,7 +101,7 @@ class Row:
 
 
 def workload_row(started: ScenarioStarted, key: str) -> Row:
-    """Return a row for a run that has none yet: a preset or, in a replay, a workload file known only by name."""
+    """Return a row, started by hotkey ``key``, for a preset or, in a replay, a workload file known only by name."""
     named = scenario_from_workload(
         replace(DRILL.workload, name=clean(started.name, 40)), started.users, started.duration_s or 0.0
     )

@@ -42,7 +42,7 @@ DISRUPTIVE_FAULTS = frozenset(ALL_FAULTS)
 
 @dataclass(slots=True)
 class UiState:
-    """Everything that is shown, except the history behind lanes and graphs."""
+    """Everything that the TUI shows, except the charts' history. Times are epoch seconds; nodes are base URLs."""
 
     rows: dict[str, Row]
     drill_row: Row = field(default_factory=lambda: Row(DRILL))
@@ -58,6 +58,7 @@ class UiState:
     view: ClusterView | None = None
     health: ClusterHealth | None = None
     names: dict[str, str] = field(default_factory=dict)
+    """Display names by node."""
     polling_mode: WatchModeChanged | None = None
     loop_lag_s: float = 0.0
     progress: ProgressMade | None = None
@@ -99,7 +100,7 @@ class UiState:
     cluster_found: bool = False
     exit_reasons: ExitReasons = field(default_factory=ExitReasons)
     events: int = 0
-    """The number of events so far, periodic status updates excluded. Tells how far a frozen view is behind."""
+    """The number of events so far, without periodic status updates; shows how far a frozen view is behind."""
 
     @property
     def exit_code(self) -> int:
@@ -140,6 +141,7 @@ class UiState:
 
     @property
     def unsupported(self) -> tuple[str, ...]:
+        """The names of the scenarios that the cluster's API does not support."""
         return self.config.unsupported if self.config is not None else ()
 
     @property

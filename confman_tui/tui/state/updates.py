@@ -182,6 +182,7 @@ def _apply_event(state: UiState, event: Event) -> None:
 
 
 def _add_late_writes(state: UiState, name: str, keys: Sequence[BrokenKey]) -> None:
+    """Add to scenario ``name``'s result the keys of rejected writes that appeared after its verification."""
     together = tuple(result_with_phantoms(one, keys) if one.name == name else one for one in state.batch.results)
     state.batch = replace(state.batch, results=together)
     for row in state.shown_rows:

@@ -22,10 +22,10 @@ def _sgr_codes(style: Style, system: ColorSystem) -> _SgrCodes:
     codes = attributes[2 : attributes.index("m")] if attributes.startswith("\x1b[") else ""
     fore = style.color.downgrade(system).get_ansi_codes() if style.color else ()
     back = style.bgcolor.downgrade(system).get_ansi_codes(foreground=False) if style.bgcolor else ()
-    return codes, _unless_default(fore, "39"), _unless_default(back, "49")
+    return codes, _join_codes_unless_default(fore, "39"), _join_codes_unless_default(back, "49")
 
 
-def _unless_default(codes: Iterable[str], default: str) -> str:
+def _join_codes_unless_default(codes: Iterable[str], default: str) -> str:
     text = ";".join(codes)
     return "" if text == default else text
 

@@ -1,4 +1,4 @@
-"""The line of a node's card with its metrics."""
+"""Formats the line of a node's card that shows scraped metrics: heartbeat and fsync times, and Raft event counts."""
 
 from __future__ import annotations
 
@@ -26,10 +26,8 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
     if until is None or now - until > MAX_SCRAPE_AGE_S:
         return None
     parts = []
-    lately, minute = (
-        history.activity(node, until - DURATIONS_WINDOW_S, until),
-        history.activity(node, now - EVENT_COUNTS_WINDOW_S, now),
-    )
+    lately = history.activity(node, until - DURATIONS_WINDOW_S, until)
+    minute = history.activity(node, now - EVENT_COUNTS_WINDOW_S, now)
     if lately is not None:
         parts += [
             _durations_part("heartbeat", lately.heartbeats, 0, look),
@@ -44,13 +42,13 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
     return line(width, parts, gap=" · ") if any(part.text for part in parts) else None
 
 
-def _durations_part(what: str, found: Durations, rank: int, look: ThemeStyles) -> Part:
-    if found.mean_ms is None:
+def _durations_part(name: str, durations: Durations, rank: int, look: ThemeStyles) -> Part:
+    if durations.mean_ms is None:
         return Part("")
-    label, sign = ("max ", "≤") if found.p99_ms is None else ("", "p99")
-    mean, slowest = f"{what} {_format_ms(found.mean_ms)} ms", f"{sign} {_format_ms(found.peak_ms)}"
-    slow = found.slowest_over_ms >= SLOW_MS
-    short = f"{what} {slowest} ms" if slow else mean
+    label, sign = ("max ", "≤") if durations.p99_ms is None else ("", "p99")
+    mean, slowest = f"{name} {_format_ms(durations.mean_ms)} ms", f"{sign} {_format_ms(durations.peak_ms)}"
+    slow = durations.slowest_over_ms >= SLOW_MS
+    short = f"{name} {slowest} ms" if slow else mean
     return Part(f"{mean}, {label}{slowest}", look.warn if slow else look.text, rank, short, 5)
 
 
@@ -58,5 +56,5 @@ def _format_ms(ms: float) -> str:
     return f"{ms:.1f}" if ms < 10 else f"{ms:.0f}"
 
 
-def _count_text(count: int, one: str, many: str) -> str:
-    return "" if not count else f"1 {one}" if count == 1 else f"{count} {many}"
+def _count_text(count: int, singular: str, plural: str) -> str:
+    return "" if not count else f"1 {singular}" if count == 1 else f"{count} {plural}"

@@ -1,4 +1,4 @@
-"""The node cards: a node's state with glyph, word and colour, facts about it, and its last fault."""
+"""The dashboard's node cards: each shows a node's state, term, health, ping latency and last fault."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ MIN_SPARKLINE_WIDTH = 8
 UNDONE_FAULT_DISPLAY_S = 30.0
 
 
-_BLOCKS = "▁▂▃▄▅▆▇█"
+_SPARKLINE_GLYPHS = "▁▂▃▄▅▆▇█"
 
 
 def sparkline(values: Sequence[float | None], width: int, ceiling: float | None = None, floor: float = 0.5e-3) -> str:
@@ -43,14 +43,14 @@ def sparkline(values: Sequence[float | None], width: int, ceiling: float | None 
     shown = list(values)[-width:] if width > 0 else []
     known = [value for value in shown if value is not None]
     top = max(ceiling if ceiling is not None else max(known, default=0.0), floor * 20)
-    scale = (len(_BLOCKS) - 1) / math.log(top / floor)
+    scale = (len(_SPARKLINE_GLYPHS) - 1) / math.log(top / floor)
     blocks = []
     for value in shown:
         if value is None:
             blocks.append("·")
             continue
         height = round(math.log(max(value, floor) / floor) * scale)
-        blocks.append(_BLOCKS[min(height, len(_BLOCKS) - 1)])
+        blocks.append(_SPARKLINE_GLYPHS[min(height, len(_SPARKLINE_GLYPHS) - 1)])
     return "".join(blocks).rjust(max(width, 0))
 
 
@@ -77,7 +77,7 @@ class NodeCard(Lines):
         self.redraw()
 
     def _update_tooltip(self, frame: Frame) -> None:
-        view = self._view(frame)
+        view = self._node_view(frame)
         tooltip = f"{clean(self.node, 80)}: {STATE_TEXT[view.state]} ({STATE_HELP[view.state]})"
         if why := _failure_text(frame, view):
             tooltip += f". {why}"
@@ -85,7 +85,7 @@ class NodeCard(Lines):
             self.tooltip = Content(tooltip)
 
     def _update_border(self, frame: Frame) -> None:
-        view, look = self._view(frame), self.look
+        view, look = self._node_view(frame), self.look
         color = look.state(view.state)
         loud = view.state not in (NodeState.FOLLOWER, NodeState.UNKNOWN)
         title = Content.assemble((f" {_heading(view, frame)} ", f"bold {color}" if loud else f"bold {look.text}"))
@@ -100,7 +100,7 @@ class NodeCard(Lines):
             self._border_color = edge
             self.styles.border = ("round", edge) if edge else None
 
-    def _view(self, frame: Frame) -> NodeView:
+    def _node_view(self, frame: Frame) -> NodeView:
         view = frame.state.view
         if view is not None:
             for node in view.nodes:
@@ -112,7 +112,7 @@ class NodeCard(Lines):
         frame = self._frame
         if frame is None:
             return ()
-        view = self._view(frame)
+        view = self._node_view(frame)
         if self.style_name is CardStyle.FULL:
             return self._full_card_lines(frame, view, width, height, look)
         color = f"bold {look.state(view.state)}"
@@ -255,7 +255,7 @@ def _last_fault_text(frame: Frame, node: str) -> str:
 
 
 class NodeCards(Grid):
-    """All cards; they are created anew when the cluster's nodes change."""
+    """The grid of node cards, which are recreated when the cluster's nodes change."""
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)

@@ -36,10 +36,8 @@ class Header(FrameLines):
             right = [Part(frozen, look.pill(look.warn), 1, f" ‖ held · {behind} behind ")]
         left = [header_parts.writes_badge(frame, look), header_parts.leadership(state, look)]
         if state.watched is not None:
-            left, right = (
-                [header_parts.leader_badge(state.watched, frame, look)],
-                [header_parts.elections(state.watched, look)],
-            )
+            left = [header_parts.leader_badge(state.watched, frame, look)]
+            right = [header_parts.elections(state.watched, look)]
         if state.health is not None and (blocked := _unavailable_badge(state.health, look)) is not None:
             left = [blocked, header_parts.leadership(state, look)]
         if height == 1 and frame.replay is not None:

@@ -40,7 +40,7 @@ _PHASE_LABELS = {
     Phase.CLEANING: "cleaning up",
     Phase.CLOSED: "closed",
 }
-_WORK_UNITS = {
+_PROGRESS_UNITS = {
     Phase.SEEDING: "keys",
     Phase.VERIFYING: "keys",
     Phase.GATHERING: "workers",
@@ -87,13 +87,8 @@ def leader_badge(watched: WatchSummary, frame: Frame, look: ThemeStyles) -> Part
         return Part(" ○ polling the nodes ", look.pill(look.dim), 0)
     if view.leader is None:
         seconds = numbers.short_seconds(watched.current_leaderless_s(frame.now))
-        return Part(
-            f" ✕ NO LEADER for {seconds} ({no_leader_reason(view, state)}) ",
-            look.pill(look.alarm),
-            0,
-            " ✕ NO LEADER ",
-            4,
-        )
+        text = f" ✕ NO LEADER for {seconds} ({no_leader_reason(view, state)}) "
+        return Part(text, look.pill(look.alarm), 0, " ✕ NO LEADER ", 4)
     name = name_of(view.leader, state.names)
     term = "" if view.term is None else f", term {view.term}"
     return Part(f" ★ {name} leads{term} ", look.pill(look.good), 0, f" ★ {name} leads ", 4)
@@ -107,12 +102,8 @@ def elections(watched: WatchSummary, look: ThemeStyles) -> Part:
     if not many:
         return Part("no election seen", look.dim, 1)
     text = f"{many} election{'s' * (many != 1)}"
-    return Part(
-        f"{text}: {causes} · longest without a leader {numbers.short_seconds(watched.longest_leaderless_s)}",
-        look.warn,
-        1,
-        text,
-    )
+    full_text = f"{text}: {causes} · longest without a leader {numbers.short_seconds(watched.longest_leaderless_s)}"
+    return Part(full_text, look.warn, 1, text)
 
 
 def leadership(state: UiState, look: ThemeStyles) -> Part:
@@ -174,7 +165,7 @@ def activity(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     parts = [Part(f"▸ {word}", f"bold {look.accent}", 1)]
     progress = state.progress
     if progress is not None and progress.total > 0:
-        unit = _WORK_UNITS.get(progress.activity, "")
+        unit = _PROGRESS_UNITS.get(progress.activity, "")
         parts.append(Part(numbers.bar(progress.done / progress.total, 16 if width >= 100 else 8), look.accent, 5))
         done = f"{numbers.count(progress.done)}/{numbers.count(progress.total)} {unit}".rstrip()
         parts.append(Part(done, look.text, 3))
@@ -290,10 +281,10 @@ def polling_interval(state: UiState, look: ThemeStyles) -> list[Part]:
     return [Part(f"polling every {every}", look.dim, 11)]
 
 
-def replay_badge(mark: ReplayPosition, look: ThemeStyles) -> Part:
-    place = f"{numbers.minutes_and_seconds(mark.position_s)} of {numbers.minutes_and_seconds(mark.length_s)}"
-    speed = f"{mark.speed:g} ×"
-    glyph, word = ("■", "ended") if mark.ended else ("‖", f"paused, {speed}") if mark.paused else ("▶", speed)
+def replay_badge(position: ReplayPosition, look: ThemeStyles) -> Part:
+    place = f"{numbers.minutes_and_seconds(position.position_s)} of {numbers.minutes_and_seconds(position.length_s)}"
+    speed = f"{position.speed:g} ×"
+    glyph, word = ("■", "ended") if position.ended else ("‖", f"paused, {speed}") if position.paused else ("▶", speed)
     return Part(f" {glyph} REPLAY {place} · {word} ", look.pill(look.accent), 0, f" {glyph} REPLAY {place} ", 4)
 
 

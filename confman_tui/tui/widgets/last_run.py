@@ -20,6 +20,7 @@ from confman_tui.tui.widgets.lines import FrameLines
 
 
 def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
+    """Return the overall verdict and metrics of scenarios that were started together; empty until they have ended."""
     batch = state.batch
     if not (batch.over and batch.results):
         return []

@@ -59,6 +59,7 @@ class Lines(DirectCellsWidget):
 
     @property
     def look(self) -> ThemeStyles:
+        """The text styles of the current theme."""
         return ThemeStyles(self.app.current_theme.dark)
 
     def redraw(self) -> None:

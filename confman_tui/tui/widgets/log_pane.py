@@ -82,15 +82,15 @@ class EventLogPane(Lines, can_focus=True):
             top = self._index_of(before[self._first_visible], self._first_visible)
             self.cursor = self._index_of(before[self.cursor], self.cursor)
             self._first_visible = top
-        self._move_into_range()
+        self._clamp_cursor()
         self.redraw()
 
     def redraw(self) -> None:
         super().redraw()
-        self._retitle()
+        self._update_border_titles()
 
-    def _index_of(self, line: LogLine, otherwise: int) -> int:
-        return next((at for at, entry in enumerate(self._entries) if entry is line), otherwise)
+    def _index_of(self, line: LogLine, default: int) -> int:
+        return next((at for at, entry in enumerate(self._entries) if entry is line), default)
 
     def next_topic(self) -> Topic | None:
         self.topic = next_topic(self.topic)
@@ -100,28 +100,29 @@ class EventLogPane(Lines, can_focus=True):
     def chosen(self) -> LogLine | None:
         return self._entries[self.cursor] if self.cursor < len(self._entries) else None
 
-    def action_move(self, by: int) -> None:
-        if by > 0 and self._selected_rows_hidden_below:
-            self._selected_rows_hidden_above += min(by, self._selected_rows_hidden_below)
-        elif by < 0 and self._selected_rows_hidden_above:
-            self._selected_rows_hidden_above = max(0, self._selected_rows_hidden_above + by)
+    def action_move(self, rows: int) -> None:
+        if rows > 0 and self._selected_rows_hidden_below:
+            self._selected_rows_hidden_above += min(rows, self._selected_rows_hidden_below)
+        elif rows < 0 and self._selected_rows_hidden_above:
+            self._selected_rows_hidden_above = max(0, self._selected_rows_hidden_above + rows)
         else:
-            self._choose(self.cursor + by)
+            self._select_entry(self.cursor + rows)
             return
         self.redraw()
 
-    def _choose(self, entry: int) -> None:
-        self.cursor, self._selected_rows_hidden_above = entry, 0
-        self._move_into_range()
+    def _select_entry(self, index: int) -> None:
+        self.cursor, self._selected_rows_hidden_above = index, 0
+        self._clamp_cursor()
         self.redraw()
 
     def action_newest(self) -> None:
-        self._choose(0)
+        self._select_entry(0)
 
     def action_oldest(self) -> None:
-        self._choose(len(self._entries) - 1)
+        self._select_entry(len(self._entries) - 1)
 
     def action_leave(self) -> None:
+        """Give up the focus, so that the pane follows the newest line again."""
         self.screen.set_focus(None)
 
     def on_mouse_scroll_down(self, event: MouseScrollDown) -> None:
@@ -135,7 +136,7 @@ class EventLogPane(Lines, can_focus=True):
     def on_click(self, event: Click) -> None:
         spot = event.get_content_offset(self)
         if spot is not None and 0 <= spot.y < len(self._entry_by_row) and self._entry_by_row[spot.y] != self.cursor:
-            self._choose(self._entry_by_row[spot.y])
+            self._select_entry(self._entry_by_row[spot.y])
 
     def watch_has_focus(self, focused: bool) -> None:
         """Show or hide the cursor. (A handler of the focus event would run before ``has_focus`` is set.)"""
@@ -145,11 +146,11 @@ class EventLogPane(Lines, can_focus=True):
             self.cursor = self._first_visible = self._selected_rows_hidden_above = 0
         self.redraw()
 
-    def _move_into_range(self) -> None:
+    def _clamp_cursor(self) -> None:
         self.cursor = max(0, min(len(self._entries) - 1, self.cursor))
         self._first_visible = max(0, min(self._first_visible, self.cursor))
 
-    def _retitle(self) -> None:
+    def _update_border_titles(self) -> None:
         title = "events" if self.topic is None else f"events · {self.topic.value} only"
         # The chosen line stays in place while new ones come. The title says so, or the log would seem to have stopped.
         place = f"{self.cursor + 1} of {len(self._entries)} · home newest" if self.cursor else ""
@@ -168,25 +169,25 @@ class EventLogPane(Lines, can_focus=True):
             hint = f"{self._filter_key} shows other lines"
             text = "nothing yet" if self.topic is None else f"nothing about {self.topic.value}; {hint}"
             return (Content.assemble((fit(text, width), look.dim)),)
-        shown = self._page(self._first_visible, width, height, look)
+        shown = self._visible_rows(self._first_visible, width, height, look)
         while shown and shown[-1].entry < self.cursor:
             self._first_visible += 1
-            shown = self._page(self._first_visible, width, height, look)
+            shown = self._visible_rows(self._first_visible, width, height, look)
         self._entry_by_row = [row.entry for row in shown]
         return [row.content for row in shown]
 
-    def _page(self, top: int, width: int, height: int, look: ThemeStyles) -> list[_PaneRow]:
+    def _visible_rows(self, first_entry: int, width: int, height: int, look: ThemeStyles) -> list[_PaneRow]:
         rows: list[_PaneRow] = []
         self._selected_rows_hidden_below = 0
-        for index in range(top, len(self._entries)):
+        for index in range(first_entry, len(self._entries)):
             chosen = self.has_focus and index == self.cursor
-            lines = self._lines_of(self._entries[index], width, height if chosen else 0, look)
+            lines = self._entry_rows(self._entries[index], width, height if chosen else 0, look)
             left = height - len(rows)
             if rows and len(lines) > left:
                 if chosen or not left:
                     break
                 # older entries are cut off at the pane's edge, so that no row stays empty
-                lines = self._lines_of(self._entries[index], width, 0, look, min(left, _MAX_ROWS))[:left]
+                lines = self._entry_rows(self._entries[index], width, 0, look, min(left, _MAX_ROWS))[:left]
             if chosen:
                 self._selected_rows_hidden_above = min(self._selected_rows_hidden_above, max(0, len(lines) - height))
                 lines = lines[self._selected_rows_hidden_above :]
@@ -195,10 +196,10 @@ class EventLogPane(Lines, can_focus=True):
             rows.extend(_PaneRow(index, content) for content in lines)
         return rows[:height]
 
-    def _lines_of(
-        self, entry: LogLine, width: int, room: int, look: ThemeStyles, max_rows: int = _MAX_ROWS
+    def _entry_rows(
+        self, entry: LogLine, width: int, pane_height: int, look: ThemeStyles, max_rows: int = _MAX_ROWS
     ) -> list[Content]:
-        return lines_of(entry, width, look, self._names, room=room, now=self._now, max_rows=max_rows)
+        return lines_of(entry, width, look, self._names, room=pane_height, now=self._now, max_rows=max_rows)
 
 
 def lines_of(
@@ -221,8 +222,7 @@ def lines_of(
 def entry_lines(
     entry: LogLine, width: int, look: ThemeStyles, room: int = 0, max_rows: int = _MAX_ROWS, now: float | None = None
 ) -> list[Content]:
-    """Wrap an entry to ``max_rows`` rows. If ``room`` is set, show all of it, with less indent if it needs more than
-    ``room`` rows."""
+    """Wrap an entry to ``max_rows`` rows or, if ``room`` is set, in full, with less indent if it exceeds that."""
     clock = numbers.log_time(entry.at, entry.at if now is None else now, 2 if width >= 34 else 0)
     indent = len(clock) + 3
     texts = wrap(entry.text, width - indent, _UNLIMITED_ROWS if room else max_rows) or [""]
@@ -235,7 +235,7 @@ def entry_lines(
 
 
 class LastEvent(Lines):
-    """The newest line of the log; a click opens all of them."""
+    """Shows the newest line of the event log; a click opens the whole log."""
 
     class Opened(Message):
         """The user clicked on the line."""

@@ -31,9 +31,9 @@ class OfflinePanel(Lines):
         self._frame: Frame | None = None
         self._keys: tuple[tuple[str, str], ...] = ()
 
-    def show(self, frame: Frame, keys: tuple[tuple[str, str], ...]) -> None:
+    def show(self, frame: Frame, keys_and_labels: tuple[tuple[str, str], ...]) -> None:
         self._frame = frame
-        self._keys = keys
+        self._keys = keys_and_labels
         self.redraw()
 
     def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:

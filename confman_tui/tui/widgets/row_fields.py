@@ -11,6 +11,7 @@ from confman_tui.tui.widgets.throughput_change import change_of, format_change
 
 
 def row_fields(frame: Frame, row: Row) -> dict[str, str]:
+    """Return the row's formatted values by column title (``req/s``, ``p99``, …); unknown values may be missing."""
     scenario, started, sample = row.scenario, row.started, row.sample
     fields = {"users": str(scenario.users), "time": numbers.NOTHING, "failed": ""}
     if row.status is RowStatus.QUEUED:

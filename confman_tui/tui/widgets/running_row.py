@@ -1,4 +1,4 @@
-"""Two lines with the current or last run's metrics, which replace the scenario table in a small terminal."""
+"""The pane that replaces the scenario table in a small terminal."""
 
 from __future__ import annotations
 

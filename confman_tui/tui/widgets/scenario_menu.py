@@ -12,20 +12,23 @@ _NAME_WIDTH, _COLUMNS = 16, 3
 def long_menu(state: UiState) -> str:
     entries = [(row.scenario.key, row.scenario.name, describe_load(row.scenario)) for row in state.supported_rows]
     lines = [f"{key}  {fit(name, _NAME_WIDTH):<{_NAME_WIDTH}}  {about}" for key, name, about in entries]
-    return _pad_to_block([*lines, "   ".join(f"{key}  {name}" for key, name in other_run_menu_entries(state))])
+    return _join_padded_to_same_width(
+        [*lines, "   ".join(f"{key}  {name}" for key, name in other_run_menu_entries(state))]
+    )
 
 
 def other_run_menu_entries(state: UiState) -> list[tuple[str, str]]:
+    """Return (key, label) for the runs that are not single scenarios: suite, drill, capacity search and workload."""
     names = {"suite": "all defaults", "drill": "drill", "capacity": "capacity", "workload": "workload"}
     return [(shown_key(action, state.keymap), name) for action, name in names.items()]
 
 
-def short_menu(state: UiState, start_keys: str) -> str:
+def short_menu(state: UiState, scenario_keys: str) -> str:
     cells = [f"{row.scenario.key} {fit(row.scenario.name, _NAME_WIDTH):<{_NAME_WIDTH}}" for row in state.supported_rows]
     rows = [" ".join(cells[first : first + _COLUMNS]).rstrip() for first in range(0, len(cells), _COLUMNS)]
-    return f"{start_keys} start a scenario\n{_pad_to_block(rows)}"
+    return f"{scenario_keys} start a scenario\n{_join_padded_to_same_width(rows)}"
 
 
-def _pad_to_block(lines: list[str]) -> str:
+def _join_padded_to_same_width(lines: list[str]) -> str:
     width = max(map(len, lines))
     return "\n".join(line.ljust(width) for line in lines)

@@ -33,7 +33,6 @@ class ScenarioColumn:
     width: int
     rank: int
     left: bool = False
-    """Whether the text is left-aligned."""
 
 
 COLUMNS = (
@@ -55,7 +54,7 @@ OPEN_LOOP_COLUMNS = {"keys": ScenarioColumn("rate", 7, 2), "p99": ScenarioColumn
 """Columns for fixed-rate runs (target rate, uncorrected p99), by the title of the column that they follow."""
 CHANGE_COLUMN = {"req/s": ScenarioColumn("change", 8, 3)}
 """The column of the throughput change since an earlier run, by the title of the column that it follows."""
-_KEY_WIDTH = 3
+_KEY_COLUMN_WIDTH = 3
 CURSOR = "›"
 
 
@@ -64,7 +63,7 @@ def columns_for(width: int, *, open_loop: bool = False, compared: bool = False) 
     for wanted, columns in ((open_loop, OPEN_LOOP_COLUMNS), (compared, CHANGE_COLUMN)):
         for before, column in columns.items() if wanted else ():
             chosen.insert(next(place for place, other in enumerate(chosen, 1) if other.title == before), column)
-    while chosen and _KEY_WIDTH + sum(column.width + 1 for column in chosen) > width:
+    while chosen and _KEY_COLUMN_WIDTH + sum(column.width + 1 for column in chosen) > width:
         chosen.remove(max(chosen, key=lambda column: column.rank))
     return tuple(chosen)
 
@@ -86,7 +85,7 @@ class ScenarioTable(Lines, can_focus=True):
 
     @dataclass
     class RowStarted(Message):
-        """The user clicked on the key of a scenario; None: on the key of the whole suite."""
+        """The user clicked on a row's key to run its scenario; ``scenario`` is None for all default scenarios."""
 
         scenario: str | None
 
@@ -111,10 +110,10 @@ class ScenarioTable(Lines, can_focus=True):
         if (
             running is not None
             and running != self._last_auto_selected
-            and running in self._names
+            and running in self._scenario_names
             and not self.has_focus
         ):
-            self.cursor = self._names.index(running)
+            self.cursor = self._scenario_names.index(running)
         self._last_auto_selected = running
         rows, key = frame.state.rows.values(), shown_key("details", frame.state.keymap)
         bound = any(row.limit for row in rows)
@@ -127,7 +126,7 @@ class ScenarioTable(Lines, can_focus=True):
         self.redraw()
 
     @property
-    def _names(self) -> list[str]:
+    def _scenario_names(self) -> list[str]:
         return [row.scenario.name for row in self._frame.state.shown_rows] if self._frame else []
 
     @property
@@ -135,8 +134,8 @@ class ScenarioTable(Lines, can_focus=True):
         rows = self._frame.state.shown_rows if self._frame else ()
         return rows[self.cursor] if self.cursor < len(rows) else None
 
-    def action_move(self, by: int) -> None:
-        self.cursor = max(0, min(len(self._names) - 1, self.cursor + by))
+    def action_move(self, rows: int) -> None:
+        self.cursor = max(0, min(len(self._scenario_names) - 1, self.cursor + rows))
         self.redraw()
 
     def watch_has_focus(self, focused: bool) -> None:
@@ -153,8 +152,8 @@ class ScenarioTable(Lines, can_focus=True):
             return
         name = self._scenario_by_line[at]
         if name is not None:
-            self.cursor = self._names.index(name)
-            self.post_message(self.RowStarted(name) if spot.x < _KEY_WIDTH else self.RowOpened(name))
+            self.cursor = self._scenario_names.index(name)
+            self.post_message(self.RowStarted(name) if spot.x < _KEY_COLUMN_WIDTH else self.RowOpened(name))
             self.redraw()
         else:
             self.post_message(self.RowStarted(None))
@@ -168,12 +167,12 @@ class ScenarioTable(Lines, can_focus=True):
             open_loop=any(row.rate is not None for row in frame.state.rows.values()),
             compared=any(change_of(row.result) is not None for row in frame.state.rows.values()),
         )
-        self._gap = "  " if _KEY_WIDTH + sum(column.width + 2 for column in columns) <= width else " "
+        self._gap = "  " if _KEY_COLUMN_WIDTH + sum(column.width + 2 for column in columns) <= width else " "
         titles = ("key", *(column.title for column in columns))
         lines = [_table_line(titles, columns, look.dim, look.dim, self._gap)]
         self._scenario_by_line = []
         for index, row in enumerate(frame.state.shown_rows):
-            lines.append(self._row(frame, row, columns, look, width, at_cursor=index == self.cursor))
+            lines.append(self._row_line(frame, row, columns, look, width, at_cursor=index == self.cursor))
             self._scenario_by_line.append(row.scenario.name)
         suite = [row for row in frame.state.rows.values() if row.scenario.in_suite]
         if suite and len(lines) < height:
@@ -201,7 +200,7 @@ class ScenarioTable(Lines, can_focus=True):
     def on_mouse_scroll_down(self) -> None:
         self.action_move(1)
 
-    def _row(
+    def _row_line(
         self,
         frame: Frame,
         row: Row,
@@ -238,11 +237,11 @@ def _table_line(
     key_style: str,
     style: str,
     gap: str,
-    special: tuple[tuple[str, str], ...] = (),
+    style_by_column: tuple[tuple[str, str], ...] = (),
 ) -> Content:
     """Return one line of the table; cached, because most lines stay the same from second to second."""
-    styles = dict(special)
-    spans: list[tuple[str, str]] = [(values[0].ljust(_KEY_WIDTH), key_style)]
+    styles = dict(style_by_column)
+    spans: list[tuple[str, str]] = [(values[0].ljust(_KEY_COLUMN_WIDTH), key_style)]
     for column, value in zip(columns, values[1:], strict=True):
         pad = " " * max(0, column.width - cell_len(value))
         text = value + pad if column.left else pad + value

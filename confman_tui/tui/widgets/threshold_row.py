@@ -29,33 +29,35 @@ class ThresholdRow(FrameLines):
             return ()
         texts = [_threshold_text(one) for one in thresholds]
         if cell_len(_GAP.join(texts)) <= width:
-            return (_joined([(text, _style(one, look)) for text, one in zip(texts, thresholds, strict=True)]),)
-        return (_joined(_most_important_pieces(thresholds, width, look)),)
+            return (
+                _join_styled_texts([(text, _style(one, look)) for text, one in zip(texts, thresholds, strict=True)]),
+            )
+        return (_join_styled_texts(_styled_texts_that_fit(thresholds, width, look)),)
 
 
-def _threshold_text(one: ThresholdResult) -> str:
+def _threshold_text(threshold: ThresholdResult) -> str:
     # the scenario is shown elsewhere, and ``abort`` only matters once it ends the run
     try:
-        condition = str(replace(parse_saved(one.expression), scenario=None, abort=False))
+        condition = str(replace(parse_saved(threshold.expression), scenario=None, abort=False))
     except ThresholdError:  # from an edited recording
-        condition = one.expression
-    return f"{GLYPHS[one.state]} {clean(condition, 200)}: {current_value_text(one)}"
+        condition = threshold.expression
+    return f"{GLYPHS[threshold.state]} {clean(condition, 200)}: {current_value_text(threshold)}"
 
 
-def _style(one: ThresholdResult, look: ThemeStyles) -> str:
-    if one.failed:
+def _style(threshold: ThresholdResult, look: ThemeStyles) -> str:
+    if threshold.failed:
         return f"bold {look.alarm}"
-    return look.good if one.state is ThresholdState.HELD else look.dim
+    return look.good if threshold.state is ThresholdState.HELD else look.dim
 
 
-def _joined(pieces: Sequence[tuple[str, str]]) -> Content:
+def _join_styled_texts(pieces: Sequence[tuple[str, str]]) -> Content:
     spans: list[str | tuple[str, str]] = []
     for text, style in pieces:
         spans += [_GAP, (text, style)] if spans else [(text, style)]
     return Content.assemble(*spans)
 
 
-def _most_important_pieces(
+def _styled_texts_that_fit(
     thresholds: Sequence[ThresholdResult], width: int, look: ThemeStyles
 ) -> list[tuple[str, str]]:
     ordered = sorted(thresholds, key=lambda one: _STATES_BY_PRIORITY.index(one.state))

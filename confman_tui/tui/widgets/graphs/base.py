@@ -48,11 +48,11 @@ class PictureWidget(DirectCellsWidget):
         return self.is_attached and bool(self.size) and self.is_on_screen and self.screen.is_current
 
     def role_number(self, role: str) -> int:
+        """Return the number that stands for a colour role in rows, assigning one on first use."""
         return self._role_numbers.setdefault(role, len(self._role_numbers))
 
     def paint(self, rows: Sequence[Row], roles: Sequence[str] | None = None, size: Size | None = None) -> None:
-        """Show rows unless drawn for an outdated ``size``. Style numbers index ``roles``, or come from
-        `role_number`."""
+        """Show ``rows``, unless drawn for an outdated ``size``. Their role numbers index ``roles``, if given."""
         if size is not None and size != self.size:
             return
         if roles is not None:
@@ -117,8 +117,8 @@ class PictureWidget(DirectCellsWidget):
         before, self._titles = self._titles, titles
         self._suppress_refresh = True
         try:
-            self.border_title = self._content(title)
-            self.border_subtitle = self._content(subtitle)
+            self.border_title = self._border_content(title)
+            self.border_subtitle = self._border_content(subtitle)
         finally:
             self._suppress_refresh = False
         if not self.is_attached:
@@ -130,7 +130,7 @@ class PictureWidget(DirectCellsWidget):
         if before is None or before[1] != titles[1]:
             self.repaint(Region(-left, self.outer_size.height - top - 1, width, 1))
 
-    def _content(self, parts: Sequence[TitlePart]) -> Content:
+    def _border_content(self, parts: Sequence[TitlePart]) -> Content:
         content = Content("")
         for text, role in parts:
             if role:

@@ -21,7 +21,7 @@ from confman_tui.tui.history.history import History
 from confman_tui.tui.widgets.graphs.base import PictureWidget, TitlePart
 
 Build = Callable[[int, int], GraphSpec | None]
-"""Returns the graph for a width and a height; None when there is nothing to draw."""
+"""Takes (width, height) in cells and returns the graph's spec; None when there is nothing to draw."""
 
 _graph_numbers = count(1)
 
@@ -79,7 +79,7 @@ class GraphWidget(PictureWidget):
             self._paint_placeholder(width, height)
         elif spec != self._requested_spec:
             self._requested_spec = spec
-            on_drawn = partial(self.paint, roles=[_with_emphasis(role) for role in spec.roles()], size=self.size)
+            on_drawn = partial(self.paint, roles=[_bold_if_term_or_p99(role) for role in spec.roles()], size=self.size)
             self._renderer.request(self._key, spec, on_drawn)
 
     def on_painted(self) -> None:
@@ -109,7 +109,7 @@ class GraphWidget(PictureWidget):
         self.set_borders([(self.title, "")], subtitle)
 
 
-def _with_emphasis(role: str) -> str:
+def _bold_if_term_or_p99(role: str) -> str:
     return f"{role} bold" if role.startswith("term") or role == "p99" else role
 
 
@@ -148,7 +148,7 @@ class ThroughputGraph(TimeGraph):
     def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
         super().__init__(renderer, **options)
         self.idle_texts = self._empty_text, self._long_text
-        """The short and the long placeholder text that are shown while nothing runs."""
+        """The (short, long) placeholder texts that are shown while nothing runs."""
 
     def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
         """Return the spec builder, hiding the scenario menu during a run so that it can't flash up at the start."""
@@ -207,6 +207,8 @@ class HeartbeatGraph(TimeGraph):
 
 
 class VitalGraph(TimeGraph):
+    """Graphs one cluster health metric (a `Vital`), for the ``watch`` command."""
+
     PLOT = VitalPlot
     AGGREGATE = "max"
 

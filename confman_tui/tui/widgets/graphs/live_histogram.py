@@ -15,7 +15,7 @@ class LiveHistogram(ResultGraph):
     _last_drawn_inputs: object = None
 
     def show_of(self, state: UiState) -> None:
-        """Show the present or last run; redrawn only when a second or a run has ended."""
+        """Show the current or last run; redraw only after a new one-second sample or the end of a run."""
         row, done = state.running_row, [row.result for row in state.shown_rows if row.result is not None]
         last = max(done, key=lambda result: result.outcome.ended, default=None)
         stamp = (row and row.sample and row.sample.end, last and last.outcome.ended)

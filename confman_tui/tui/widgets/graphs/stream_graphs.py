@@ -1,4 +1,4 @@
-"""The live graphs of watches and leases."""
+"""The live graphs of key watches and leases."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.widgets.graphs.graph import TimeGraph
 
-_ROLES = tuple(map(member_role, range(5)))
+_MEMBER_COLOR_ROLES = tuple(map(member_role, range(5)))
 
 
 class _WatchPlot(TimePlot):
@@ -24,7 +24,7 @@ class _WatchPlot(TimePlot):
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
         samples = [one for one in history.account.streams if axis.start <= (one.start + one.end) / 2 <= axis.end]
         self.status = next(filter(None, map(self.VIEW.status, reversed(samples))), "")
-        lines = self.VIEW.lines(samples, axis.start, lambda node: name_of(node, self.names), _ROLES)
+        lines = self.VIEW.lines(samples, axis.start, lambda node: name_of(node, self.names), _MEMBER_COLOR_ROLES)
         return self._log_ms_spec(lines, axis, history, width, height)
 
 

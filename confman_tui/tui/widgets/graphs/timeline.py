@@ -120,7 +120,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         if grid is None or self._axis_and_history is None:
             return
         newest = min(grid.cell(self._axis_and_history[0].now), grid.cells - 1)
-        current = self._cursor(grid)
+        current = self._cursor_column(grid)
         target = newest if current is None else min(max(current + cells, 0), newest)
         self._hovered_column = None
         self._cursor_time = grid.middle(target)
@@ -136,12 +136,13 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             self._window.scroll(fraction, axis.now, history.first)
             self.post_message(self.ViewChanged())
 
-    def action_zoom(self, closer: bool) -> None:
-        changed: Callable[[], bool] = self._window.zoom_in if closer else self._window.zoom_out
+    def action_zoom(self, zoom_in: bool) -> None:
+        changed: Callable[[], bool] = self._window.zoom_in if zoom_in else self._window.zoom_out
         if changed():
             self.post_message(self.ViewChanged())
 
     def action_live(self) -> None:
+        """Make the time window follow the clock again."""
         self._window.go_live()
         self.post_message(self.ViewChanged())
 
@@ -153,7 +154,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             return None
         return Grid.of(self._axis_and_history[0], max(self.size.width - self._label_width(), 1))
 
-    def _cursor(self, grid: Grid) -> int | None:
+    def _cursor_column(self, grid: Grid) -> int | None:
         if self._hovered_column is not None:
             return self._hovered_column if self._hovered_column < grid.cells else None
         return None if self._cursor_time is None else min(max(grid.cell(self._cursor_time), 0), grid.cells - 1)
@@ -161,7 +162,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
     def _cursor_changed(self) -> None:
         self._draw()
         grid = self._grid()
-        cursor = None if grid is None else self._cursor(grid)
+        cursor = None if grid is None else self._cursor_column(grid)
         self.post_message(self.CursorMoved(None if grid is None or cursor is None else grid.middle(cursor)))
 
     def _draw(self) -> None:
@@ -172,19 +173,19 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             self.set_borders([(f"cluster · {self._window.title}", "")], [])
             return
         axis, history = self._axis_and_history
-        cursor = self._cursor(grid)
+        cursor = self._cursor_column(grid)
         reads = self.size.height > max(len(self._names), 1) + 2
         rows = self._lanes.rows(axis, history, self._names, self.size.width, self.role_number, cursor, reads=reads)
         self.paint(rows)
         room = self.outer_size.width - 6
         if cursor is None:
             # blanks, since a dot is one of the glyphs
-            subtitle = _parts_that_fit([*self._summary(axis, history), *_glyph_legend(axis, history)], room, "  ")
+            subtitle = _parts_that_fit([*self._summary_parts(axis, history), *_glyph_legend(axis, history)], room, "  ")
         else:
             subtitle = _parts_that_fit(self._moment_parts(history.moment(grid.middle(cursor), axis.now)), room)
         self.set_borders([(f"cluster · {self._window.title}", "")], subtitle)
 
-    def _summary(self, axis: TimeAxis, history: History) -> list[TitlePart]:
+    def _summary_parts(self, axis: TimeAxis, history: History) -> list[TitlePart]:
         changes = len(history.account.roles.changes(axis.start, axis.end))
         parts: list[TitlePart] = []
         if changes:
@@ -234,12 +235,12 @@ def _glyph_legend(axis: TimeAxis, history: History) -> list[TitlePart]:
     return [(word, "dim") for word in labels]
 
 
-def _parts_that_fit(parts: list[TitlePart], room: int, gap: str = " · ") -> list[TitlePart]:
+def _parts_that_fit(parts: list[TitlePart], width: int, gap: str = " · ") -> list[TitlePart]:
     shown: list[TitlePart] = []
     for text, role in parts:
         joined = text if not shown else gap + text
-        if len(joined) > room:
+        if len(joined) > width:
             break
-        room -= len(joined)
+        width -= len(joined)
         shown += [(joined, role)] if not shown else [(gap, ""), (text, role)]
     return shown
