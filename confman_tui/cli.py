@@ -49,7 +49,7 @@ _THREADS_PER_SESSION, _THREADS_PER_CHILD_PROCESS = 16, 3
 
 
 def main(argv: Sequence[str] | None = None) -> int:
-    """Run the program. Returns its exit code; wrong input gets one sentence on stderr."""
+    """Run the program and return its exit code; invalid input gets a one-line error on stderr."""
     open_missing_streams()
     ensure_home()
     try:

@@ -60,7 +60,7 @@ PLAIN_PROGRESS_INTERVAL_S = 5.0
 """Seconds between two lines about the same activity when stderr is no terminal."""
 
 QUIET_PHASES = {Phase.IDLE, Phase.RUNNING, Phase.CLOSED}
-"""Phases without a line of their own, since the lines around them are enough."""
+"""Phases whose start is not printed, since the surrounding lines are enough."""
 
 TOPIC_PREFIXES = {Topic.CLUSTER: "cluster: ", Topic.FAULTS: "fault: ", Topic.RUNS: ""}
 """Prefixes of log lines by topic; a problem is prefixed with its level instead."""
@@ -124,7 +124,7 @@ class Printer:
                     self.say(f"{phase}{': ' + detail if detail else ''}")
                 return
             case ProgressMade():
-                self._progress_made(event)
+                self._print_phase_progress(event)
                 return
             case SampleRecorded() if self._current_scenario is not None:
                 self._print_sample(event, self._current_scenario)
@@ -135,12 +135,12 @@ class Printer:
                 self._printed_at.pop(WARMUP_LABEL, None)
             case ScenarioEnded():
                 self._current_scenario = None
-        line = self._line(event)
+        line = self._log_line_for(event)
         if line is not None:
             before = f"{line.level}: " if _is_problem(event, line) else TOPIC_PREFIXES[line.topic]
             self.say(before + line.text)
 
-    def _line(self, event: Event) -> EventLine | None:
+    def _log_line_for(self, event: Event) -> EventLine | None:
         match event:
             case DrillEnded():
                 return None  # the table or JSON on stdout shows it
@@ -155,36 +155,36 @@ class Printer:
 
     # -- progress
 
-    def _progress_made(self, event: ProgressMade) -> None:
+    def _print_phase_progress(self, event: ProgressMade) -> None:
         tail = f"{event.done}/{event.total}{PROGRESS_UNITS.get(event.activity, '')}"
         tail += f", {event.rate:.0f}/s" if event.rate else ""
         tail += f", {event.left_s:.0f} s left" if event.left_s is not None else ""
-        self._progress(str(event.activity), event.done, event.total, tail, asyncio.get_running_loop().time())
+        self._print_progress(str(event.activity), event.done, event.total, tail, asyncio.get_running_loop().time())
 
-    def _print_sample(self, event: SampleRecorded, running: ScenarioStarted) -> None:
-        sample, warmup_s = event.sample, running.warmup_s
+    def _print_sample(self, event: SampleRecorded, scenario: ScenarioStarted) -> None:
+        sample, warmup_s = event.sample, scenario.warmup_s
         speed = f"{sample.ok / max(sample.end - sample.start, 1e-9):.0f} req/s"
         speed += f", p99 {sample.p99_us / 1000:.1f} ms" if sample.p99_us is not None else ""
         speed += f", {sample.failures} failed" if sample.failures else ""
         speed += f", {sample.not_started} queued" if sample.not_started else ""
-        since = sample.end - running.at
+        since = sample.end - scenario.at
         if sample.warmup:
             warm = min(since, warmup_s)
-            self._progress(
+            self._print_progress(
                 WARMUP_LABEL, warm, warmup_s, f"{_format_mm_ss(warm)}/{_format_mm_ss(warmup_s)}, {speed}", sample.end
             )
-        elif running.duration_s is not None:
-            self._progress(running.name, since - warmup_s, running.duration_s, speed, sample.end)
+        elif scenario.duration_s is not None:
+            self._print_progress(scenario.name, since - warmup_s, scenario.duration_s, speed, sample.end)
 
-    def _progress(self, what: str, done: float, total: float, tail: str, at: float) -> None:
+    def _print_progress(self, label: str, done: float, total: float, suffix: str, at: float) -> None:
         share = min(1.0, done / total) if total > 0 else 1.0
         if self._uses_progress_bar:
             filled = round(share * 24)
-            self._write(f"\r\x1b[K{what:<18} {'━' * filled}{'─' * (24 - filled)} {share:4.0%}  {tail}")
+            self._write(f"\r\x1b[K{label:<18} {'━' * filled}{'─' * (24 - filled)} {share:4.0%}  {suffix}")
             self._bar_shown = True
-        elif at - self._printed_at.get(what, -PLAIN_PROGRESS_INTERVAL_S) >= PLAIN_PROGRESS_INTERVAL_S:
-            self._printed_at[what] = at
-            self.say(f"{what}: {share:.0%}, {tail}")
+        elif at - self._printed_at.get(label, -PLAIN_PROGRESS_INTERVAL_S) >= PLAIN_PROGRESS_INTERVAL_S:
+            self._printed_at[label] = at
+            self.say(f"{label}: {share:.0%}, {suffix}")
 
 
 def _is_problem(event: Event, line: EventLine) -> bool:
@@ -215,20 +215,20 @@ def _handling_signals(session: Session, printer: Printer) -> Iterator[asyncio.Ev
 
 
 Work = Callable[[Session, asyncio.Event], Awaitable[None]]
-"""A command's work on a session; the event is set after a signal."""
+"""An async function that runs a command on a session; its `asyncio.Event` is set by an exit signal."""
 
 
-def _run(settings: Settings, make_demo: MakeDemo, work: Work, printer: Printer | None = None) -> int:
-    return event_loop.run(_with_session(settings, make_demo, work, printer or Printer(sys.stderr)))
+def _run(settings: Settings, make_demo: MakeDemo, task: Work, printer: Printer | None = None) -> int:
+    return event_loop.run(_run_in_session(settings, make_demo, task, printer or Printer(sys.stderr)))
 
 
-async def _with_session(settings: Settings, make_demo: MakeDemo, work: Work, printer: Printer) -> int:
+async def _run_in_session(settings: Settings, make_demo: MakeDemo, task: Work, printer: Printer) -> int:
     session = session_for(settings, printer, make_demo)
     reasons = session.exit_reasons
     began = session.clock()
     with _handling_signals(session, printer) as interrupted:
         try:
-            await work(session, interrupted)
+            await task(session, interrupted)
         except StoppedError:
             pass
         except errors.ConfmanTuiError as error:
@@ -245,14 +245,14 @@ async def _with_session(settings: Settings, make_demo: MakeDemo, work: Work, pri
     return reasons.code
 
 
-def _write_reports(settings: Settings, began: float, reasons: ExitReasons, printer: Printer) -> None:
+def _write_reports(settings: Settings, started_at: float, reasons: ExitReasons, printer: Printer) -> None:
     """Write the reports for ``--report``, once all files of the runs are complete."""
     if not settings.reports:
         return
     from confman_tui.results.reports.writing import write_reports_for_own_runs  # imports jinja2
 
     try:
-        for line in write_reports_for_own_runs(settings.output_dir, settings.reports, began, os.environ):
+        for line in write_reports_for_own_runs(settings.output_dir, settings.reports, started_at, os.environ):
             printer.say(line)
     except errors.ConfmanTuiError as error:
         printer.say(f"confman-tui: {error}")
@@ -331,7 +331,7 @@ def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None =
 
 
 class JsonLines(Printer):
-    """Prints what happens on stdout, as one JSON object a line."""
+    """Prints the events of the ``watch`` command on stdout, one JSON object per line."""
 
     def __init__(self) -> None:
         super().__init__(sys.stderr)
@@ -353,7 +353,7 @@ class JsonLines(Printer):
 
 
 def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
-    """Watch the cluster until the time is over, a signal comes or nobody reads any more. Returns the exit code."""
+    """Monitor the cluster until ``--for`` elapses, a signal arrives or stdout is closed. Return the exit code."""
     lines = JsonLines() if settings.json else None
 
     async def work(session: Session, interrupted: asyncio.Event) -> None:
@@ -374,8 +374,6 @@ def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
 
 
 class WarningsOnly(Printer):
-    """Prints only warnings and errors."""
-
     def __call__(self, event: Event) -> None:
         if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
             super().__call__(event)

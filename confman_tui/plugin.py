@@ -79,7 +79,7 @@ class Member:
     """One member of the cluster."""
 
     id: str | int | None = None
-    """Its `NodeStatus.id`. Without IDs the members are only counted."""
+    """The member's `NodeStatus.id`. Without IDs the members are only counted."""
     name: str = ""
     voter: bool = True
     url: str = ""
@@ -121,17 +121,16 @@ class Plugin(ABC):
     options: Mapping[str, str] = {}
     """The keys that ``--system-option`` takes, with their defaults. An instance has the user's values."""
     election_timeout_s = 5.0
-    """How long a follower waits for its leader at most."""
+    """The max time that a follower waits for its leader before it starts an election."""
     request_timeout_s = 8.0
     max_value_bytes = 512 * 1024
     forwards_requests = False
     """Whether followers pass requests on to the leader. Otherwise the load goes to the leader."""
     reads_need_leader = True
-    """False if a node that is cut off still serves `get`, which then is no evidence that the node works."""
+    """False if an isolated node still serves `get`, so that a successful read does not prove that it is healthy."""
     metrics_path = ""
     metrics: Mapping[str, str] = {}
-    """The name of the Prometheus series for each quantity that the program shows, keyed by names such as
-    ``flushes``."""
+    """Prometheus series names, keyed by the metrics that the program shows, such as ``flushes`` (WAL fsyncs)."""
 
     @abstractmethod
     def status(self) -> Steps[NodeStatus]:
@@ -147,7 +146,7 @@ class Plugin(ABC):
 
     @abstractmethod
     def delete(self, key: str) -> Request:
-        """Delete one key for good."""
+        """Delete one key permanently."""
 
     def outcome(self, response: Response) -> Outcome:
         """Classify the response to any request."""

@@ -72,7 +72,7 @@ class Cluster:
         )
         self._close_once = weakref.finalize(self, _stop_command_process, self._process, os.getpid())
         try:
-            self.nodes: tuple[str, ...] = tuple(self._exchange(first_request).nodes)
+            self.nodes: tuple[str, ...] = tuple(self._send_and_receive(first_request).nodes)
             """The URLs of the endpoints."""
         except BaseException:
             self.close()
@@ -105,11 +105,11 @@ class Cluster:
         self.close()
 
     def _run(self, command: str, flags: Mapping[str, FlagValue]) -> Result:
-        reply = self._exchange(_build_request(command, flags))
+        reply = self._send_and_receive(_build_request(command, flags))
         runs = tuple(map(run_metrics, reply.runs))
         return Result(reply.exit_code, reply.summary, reply.document, runs, tuple(reply.log))
 
-    def _exchange(self, request: CommandRequest) -> CommandReply:
+    def _send_and_receive(self, request: CommandRequest) -> CommandReply:
         with self._lock:
             if not self._close_once.alive:
                 raise errors.UsageError("this cluster is closed; get another from api.demo() or api.connect()")

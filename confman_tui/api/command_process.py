@@ -26,7 +26,7 @@ _CALLER_CHECK_MS = 500
 """How often to check that the caller is alive, since a fork of it may keep the pipe open."""
 
 
-def _read_requests(requests: queue.SimpleQueue[CommandRequest | None], sink: int) -> None:
+def _read_requests(requests: queue.SimpleQueue[CommandRequest | None], reply_fd: int) -> None:
     splitter, poll, caller_pid = pipes.MessageDecoder(CommandRequest), select.poll(), int(sys.argv[1])
     poll.register(inside.STDIN, select.POLLIN)
     while os.getppid() == caller_pid:
@@ -36,7 +36,7 @@ def _read_requests(requests: queue.SimpleQueue[CommandRequest | None], sink: int
             for request in splitter.feed(data):
                 requests.put(request)
     # Nobody may be left to read a reply, and a full pipe would block this process for ever.
-    os.dup2(inside.STDERR, sink)
+    os.dup2(inside.STDERR, reply_fd)
     requests.put(None)
     os.kill(os.getpid(), signal.SIGTERM)
 

@@ -45,21 +45,20 @@ class CommandRunner:
         self._demo: ProcessCluster | None = None
 
     def run(self, request: CommandRequest) -> CommandReply:
-        """Run one command and return its reply. Raises ConfmanTuiError for bad flags, or if the demo cluster does not
-        start."""
+        """Run one command. Raises ConfmanTuiError for bad flags, or if the demo cluster does not start."""
         os.chdir(request.working_directory)
         if request.command in (CONNECT, DEMO):
-            return self._open(request)
-        if fixed := [name for name in request.flags if _is_fixed_at_start(name)]:
+            return self._open_cluster(request)
+        if fixed := [name for name in request.flags if _defines_cluster(name)]:
             raise errors.UsageError(f"--{fixed[0]} describes the cluster: give it to api.demo() or api.connect()")
-        settings = self._settings(request.command, request.flags, request.environment)
+        settings = self._resolve_settings(request.command, request.flags, request.environment)
         return self._execute(settings)
 
     def close(self) -> None:
         if self._demo is not None:
             self._demo.stop()
 
-    def _open(self, request: CommandRequest) -> CommandReply:
+    def _open_cluster(self, request: CommandRequest) -> CommandReply:
         flags = {**request.flags, "demo": True} if request.command == DEMO else request.flags
         if request.command == CONNECT and flags.get("demo"):
             raise errors.UsageError("api.connect() is for your own cluster; api.demo() starts a demo cluster")
@@ -67,7 +66,7 @@ class CommandRunner:
             takers = _SETTING_BY_FLAG[name].commands if name in _SETTING_BY_FLAG else ()
             _parse(next((command for command in _FRONT_ENDS if command in takers), BENCH), {name: value}, {})
         self._defaults = flags
-        settings = self._settings(STATUS, {}, request.environment)
+        settings = self._resolve_settings(STATUS, {}, request.environment)
         if request.command == CONNECT:
             return _with_nodes(self._execute(settings), nodes_of(settings))
         self._demo = cli.make_demo(settings)
@@ -76,7 +75,7 @@ class CommandRunner:
             raise errors.ClusterError(f"the demo cluster has no leader after {_DEMO_READY_TIMEOUT_S:g} s")
         return _with_nodes(CommandReply(), self._demo.urls)
 
-    def _settings(self, command: str, flags: FlagValues, environment: dict[str, str]) -> Settings:
+    def _resolve_settings(self, command: str, flags: FlagValues, environment: dict[str, str]) -> Settings:
         inherited = {
             name: value for name, value in self._defaults.items() if command in _SETTING_BY_FLAG[name].commands
         }
@@ -98,7 +97,7 @@ class CommandRunner:
         return collector.reply
 
 
-def _is_fixed_at_start(flag: str) -> bool:
+def _defines_cluster(flag: str) -> bool:
     name = _SETTING_BY_FLAG[flag].name if flag in _SETTING_BY_FLAG else ""
     return name in _CLUSTER_SELECTION_FLAGS or name.startswith(("demo-", "system", "etcd"))
 

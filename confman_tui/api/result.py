@@ -31,7 +31,7 @@ class LeaderChange:
     write_downtime_s: float | None
     """None if it could not be measured."""
     uncertainty_s: float | None
-    """The measurement error of the write downtime: the true value lies within plus or minus this."""
+    """The measurement error (±) of ``write_downtime_s``."""
     client_stall_s: float | None
     """The longest time that a client was blocked by the election; None if unknown."""
 

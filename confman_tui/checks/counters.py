@@ -26,7 +26,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.workloads.keyspace import KeySpace
 
 CHECK = "counters"
-_DIGITS = 10
+_COUNT_DIGITS = 10
 _MAX_BARS = 8
 _OUTCOME_TEXT = {
     WriteOutcome.ACKNOWLEDGED: "ok",
@@ -37,17 +37,16 @@ _OUTCOME_TEXT = {
 
 def counter_text(value: int, filler: str) -> str:
     """Return a counter's stored value: the count in ten digits, padded with ``filler``."""
-    return f"{value:0{_DIGITS}d}{filler[_DIGITS:]}"
+    return f"{value:0{_COUNT_DIGITS}d}{filler[_COUNT_DIGITS:]}"
 
 
 def parse_count(text: str) -> int:
     """Return the count in a `counter_text`, or 0 for any other text."""
-    return int(text[:_DIGITS]) if text[:_DIGITS].isdecimal() else 0
+    return int(text[:_COUNT_DIGITS]) if text[:_COUNT_DIGITS].isdecimal() else 0
 
 
 async def read_counters(client: ClusterClient, requests: LeaderRequests, keys: KeySpace) -> list[Operation]:
-    """Read the final counts linearizably: a get per counter, then a list operation that marks the end. Empty on
-    failure."""
+    """Read the final counts linearizably: a get per counter, then a list that marks the end. Empty on failure."""
     namespace, ok = keys.namespaces.counters, WriteOutcome.ACKNOWLEDGED
 
     async def read(node: str) -> list[Operation]:
@@ -81,13 +80,14 @@ class _CountSet:
         return new
 
 
-class _Tally:
-    """Counts lost and doubled updates in one pass over the swaps. ``finals``: the final counts, or None if unknown."""
+class _UpdateCounts:
+    """Counts lost and doubled updates in one pass. ``finals`` has each counter's final value; None if unknown."""
 
     def __init__(self, history: RunHistory, finals: Mapping[str, int] | None) -> None:
         self.outcomes = Counter[WriteOutcome]()
         self.lost = 0
         self.first_violation: tuple[str, int, str] | None = None
+        """The first violation's counter key, count and description."""
         won, explained, unexplained = _CountSet(), _CountSet(), Counter(finals or {})
         for swap in history.log.of(Kind.CAS):
             self.outcomes[swap.outcome] += 1
@@ -115,7 +115,8 @@ def check_counters(history: RunHistory) -> Finding | None:
         return None
     reads = list(history.log.of(Kind.GET, Kind.LIST, namespace=any_swap.namespace))
     complete = any(read.kind is Kind.LIST for read in reads)
-    tally = _Tally(history, {read.key: read.value for read in reads if read.kind is Kind.GET} if complete else None)
+    finals = {read.key: read.value for read in reads if read.kind is Kind.GET} if complete else None
+    tally = _UpdateCounts(history, finals)
     swapped, conflicts, unknown = (tally.outcomes[outcome] for outcome in _OUTCOME_TEXT)
     metrics: dict[str, int | float | str | None] = {
         "swapped": swapped,
@@ -137,7 +138,7 @@ def check_counters(history: RunHistory) -> Finding | None:
 
 
 def _evidence(history: RunHistory, key: str, value: int, why: str) -> Evidence:
-    """Return the swaps that wrote this count or its neighbours, and the faults from then on."""
+    """Return the swaps that wrote the count ``value`` or a neighbouring count, and the faults from then on."""
     near = (swap for swap in history.log.of(Kind.CAS) if swap.key == key and abs(swap.value - value) <= 1)
     swaps = nsmallest(_MAX_BARS, near, key=lambda swap: (not (swap.ok and swap.value == value), swap.value != value))
     notes = [f"{key}: the swap from {value - 1:,} to {value:,} {why}."]

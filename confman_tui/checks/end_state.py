@@ -1,4 +1,4 @@
-"""The finding on a run that ends with a member that does not work, or during write downtime."""
+"""The finding that warns if a run ends with an unhealthy member, or during write downtime."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ MIN_FINAL_OUTAGE_S = 2.0
 def member_problems(
     health: ClusterHealth, view: ClusterView, began: float, faulted: Collection[str] = (), *, disturbed: bool = False
 ) -> Iterator[tuple[str, str]]:
-    """Yield a short reason and a sentence for each contradiction, and for each member known not to work.
+    """Yield (short reason, sentence) for each disagreement between members, and each member known to be unhealthy.
 
     ``began`` is the load's start, and ``faulted`` are the endpoints that the finding on faults covers. ``disturbed``
     says that our faults may have kept other members from serving; those then count only if they are down, or have

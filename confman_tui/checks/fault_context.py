@@ -1,4 +1,4 @@
-"""Describes the faults around a moment, for a check's evidence."""
+"""Describes the faults near a point in time, for a check's evidence."""
 
 from __future__ import annotations
 
@@ -9,16 +9,15 @@ from confman_tui.history.finding import Bar
 
 
 def host(node: str) -> str:
-    """Return a node's base URL without its scheme."""
     return node.rpartition("://")[2]
 
 
 def fault_bars(faults: Sequence[Fault], start: float, end: float) -> list[Bar]:
-    """Return bars for the last four faults and recoveries within a period."""
+    """Return timeline bars for the last four faults and recoveries between ``start`` and ``end``."""
     return [Bar(fault.node, fault.at, fault.at, str(fault.kind)) for fault in faults if start <= fault.at <= end][-4:]
 
 
 def after_fault_text(faults: Sequence[Fault], at: float) -> str:
-    """Return a clause that places a moment after the latest fault or recovery; empty if there was none."""
+    """Return a clause on how long after the latest fault or recovery ``at`` is; empty if there was none."""
     latest = next((fault for fault in reversed(faults) if fault.at <= at), None)
     return f", {at - latest.at:.2f} s after {latest.kind} {host(latest.node)}" if latest else ""

@@ -1,6 +1,6 @@
 """Checks that no lease ends while an acknowledged renewal covers it.
 
-A renewal covers its TTL from the moment it was sent, and a lease is gone from the moment that news arrived. Delays on
+A renewal covers its TTL from the moment it was sent, and a lease is gone once a response says so. Delays on
 either side can therefore hide a violation, but never invent one.
 """
 
@@ -19,12 +19,13 @@ from confman_tui.history.stream_records import FINAL, LEASE_KINDS, is_announceme
 from confman_tui.systems.streams.interface import LeaseState
 
 _CLOCK_DRIFT = 0.01
-"""By how much a server's clock may run faster than ours."""
+"""The fraction by which a server's clock may run faster than this machine's."""
 _MAX_EXAMPLES = 4
 
 
 class LeaseLoss(StrEnum):
-    """How a lease was lost, worst first. The values are the names of their counts in JSON."""
+    """How a lease was lost, worst first; the values are the JSON names. `REVOKED`: before its TTL ran out.
+    `UNEXPLAINED`: also early, but perhaps with its node. `NODE_REMOVED`: together with its node."""
 
     REVOKED = "revoked_early"
     UNEXPLAINED = "unexplained"
@@ -63,18 +64,16 @@ class LeaseAudit:
 
     def __init__(self) -> None:
         self.expected = self.granted = self.failed = self.ttl_s = 0
-        """The number of failed renewals."""
         self.longest_gap_s = 0.0
         """The longest time between two acknowledged renewals of one lease."""
         self.latencies = Counter[int]()
         """A histogram of acknowledged renewals' latencies, in units of 10 µs."""
         self.lost: dict[LeaseLoss, list[_Lease]] = {loss: [] for loss in LeaseLoss}
         self.settled: set[int] = set()
-        """The holders whose lease's final state is known."""
         self._active: dict[str, _Lease] = {}
 
     def alive(self, at: float) -> int:
-        """Return how many leases a renewal covers at this moment."""
+        """Return how many leases are still within the TTL of their last acknowledged renewal at time ``at``."""
         return sum(lease.denial is None and lease.covered_until > at for lease in self._active.values())
 
     def add(self, operation: Operation) -> None:
@@ -88,7 +87,7 @@ class LeaseAudit:
         elif lease is not None and operation.kind is Kind.LEASE_RENEW:
             self._add_renewal(lease, operation)
         elif lease is not None and operation.ok:
-            self._add_check(lease, operation)
+            self._add_state_check(lease, operation)
 
     def _add_renewal(self, lease: _Lease, renewal: Operation) -> None:
         if not renewal.ok:
@@ -103,7 +102,7 @@ class LeaseAudit:
             if renewal.value == FINAL:
                 self.settled.add(renewal.client)
 
-    def _add_check(self, lease: _Lease, check: Operation) -> None:
+    def _add_state_check(self, lease: _Lease, check: Operation) -> None:
         if check.revision == LeaseState.ALIVE:
             lease.denial = None
             return

@@ -1,4 +1,4 @@
-"""The check of a register history from a file."""
+"""Checks that a register history from a Jepsen-style file is linearizable."""
 
 from __future__ import annotations
 

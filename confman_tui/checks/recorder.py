@@ -19,10 +19,8 @@ _MAX_SLOW_WRITES = 10_000
 
 
 class HistoryRecorder:
-    """An `OperationSink` that feeds the run's log and the stream that measures write downtime.
-
-    Reporting only appends to a queue, because every microsecond counts on the load's thread.
-    """
+    """An `OperationSink` that feeds the run's log and the stream that measures write downtime. Reporting only appends
+    to a queue, because every microsecond counts on the load's thread."""
 
     def __init__(
         self, times: SharedWriteTimes | None = None, on_trouble: Callable[[str], None] = lambda reason: None
@@ -57,7 +55,7 @@ class HistoryRecorder:
         return finished
 
     def log_only(self, operation: Operation) -> None:
-        """Log a write that is read back, but says nothing about write downtime."""
+        """Log a write for the durability check without counting it towards write downtime."""
         with self._lock:
             self._log.extend([operation])
 
@@ -67,8 +65,7 @@ class HistoryRecorder:
         return self.stream.drain(now)
 
     def settle(self, *, wait: bool = False) -> None:
-        """Process the queued operations. The load's own thread calls this often: a second busy thread would contend for
-        the GIL."""
+        """Log the queued operations. The load's thread calls this, since another thread would contend for the GIL."""
         if self._lock.acquire(blocking=wait):
             try:
                 take, probe = self._queue.popleft, Kind.PROBE

@@ -1,7 +1,5 @@
-"""Finds the writes that an election left stalled long after other writes succeeded again. Pure.
-
-A follower keeps forwarded writes waiting for the dead leader: 7 s on etcd, while the new leader serves after 1 or 2 s.
-"""
+"""Finds the writes that an election left stalled long after other writes succeeded again. Pure. A follower keeps
+forwarded writes waiting for the dead leader: 7 s on etcd, while the new leader serves after 1 or 2 s."""
 
 from __future__ import annotations
 
@@ -12,7 +10,7 @@ from confman_tui.cluster.elections import Election
 
 STALL_THRESHOLD_S = 1.0
 """A write is stalled if it still has no response this long after the first acknowledged write."""
-_QUIET_S = 1.0
+_REPORT_DELAY_S = 1.0
 """Stalled writes end one after another; they are reported once none has ended for this long."""
 _MAX_REQUEST_S = 130.0
 """The longest request timeout, plus a margin."""
@@ -50,7 +48,7 @@ class StalledWriteCounter:
         for known in tuple(self._elections_by_origin.values()):
             if now - known.origin > _MAX_REQUEST_S:
                 del self._elections_by_origin[known.origin]
-            elif self.load_ended or now - newest > _QUIET_S:
+            elif self.load_ended or now - newest > _REPORT_DELAY_S:
                 election = self.with_stalled_writes(known)
                 found += [election] if election.stuck_writes > known.stuck_writes else []
         self.load_ended = False

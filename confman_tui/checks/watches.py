@@ -1,8 +1,5 @@
-"""Checks the events that watchers got, and measures their latency and silences.
-
-etcd promises every change once and in order. A blocking query of Consul promises only a value that was written, and
-in the end the newest one.
-"""
+"""Checks the events that watchers got, and measures their latency and silences. etcd promises every change once and in
+order. A blocking query of Consul promises only a value that was written, and in the end the newest one."""
 
 from __future__ import annotations
 
@@ -19,7 +16,7 @@ from confman_tui.history.stream_records import FINAL, WATCH_KINDS, is_announceme
 from confman_tui.history.write_outcome import WriteOutcome
 
 _MAX_EXAMPLES = 5
-_VIOLATIONS = {
+_VIOLATION_TEXT = {
     "missing": "missing",
     "duplicated": "duplicated",
     "out_of_order": "out of order",
@@ -41,7 +38,7 @@ class WatchTimes:
         self._last_event_by_watcher: dict[int, Operation] = {}
 
     def add(self, operation: Operation) -> float | None:
-        """Add an operation. Return its latency in seconds if it is an event that counts for its member."""
+        """Add an operation. For an event, return its latency in seconds unless the member did not cause the delay."""
         if operation.kind is Kind.WATCH_OPEN:
             self._opened_at_by_watcher[operation.client] = operation.start
         elif operation.kind is Kind.WATCH_PUT and not operation.ok:
@@ -72,7 +69,7 @@ class WatchTimes:
 
 
 @dataclass(slots=True)
-class _Position:
+class _WatcherPosition:
     """One watcher's position in the sequence of revisions."""
 
     revision: int
@@ -83,30 +80,32 @@ class _Position:
 
 
 class _DeliveryAudit:
-    """Compares each watcher's events with all changes known: the acknowledged ones, and those that anyone saw."""
+    """Compares each watcher's events with all known changes: acknowledged writes, and events that any watcher got."""
 
     def __init__(self, history: RunHistory) -> None:
-        self.watchers = self.final = 0
+        self.watchers = self.final_revision = 0
         self.every_event = False
+        """Whether the system promises to deliver every change."""
         self.counts = Counter[str]()
         self.examples: list[tuple[Operation, str]] = []
+        """The first few violations, as (event, description)."""
         self._value_by_revision: dict[int, int] = {}
         self._acked_revision_by_value: dict[int, int] = {}
-        self._positions: dict[int, _Position] = {}
+        self._positions: dict[int, _WatcherPosition] = {}
         for operation in history.log.of(*WATCH_KINDS):
-            self._collect_change(operation)
+            self._record_known_change(operation)
         self._revisions = sorted(self._value_by_revision)
         for operation in history.log.of(Kind.WATCH_OPEN, Kind.WATCH_EVENT):
             if operation.kind is Kind.WATCH_EVENT:
                 self._check_event(operation)
             elif not is_announcement(operation):
-                self._check_open(operation)
+                self._check_watch_open(operation)
         for position in self._positions.values():
             self._count_missing(position)
-        done = sum(0 < self.final <= position.revision for position in self._positions.values())
+        done = sum(0 < self.final_revision <= position.revision for position in self._positions.values())
         self.counts["unchecked"] = max(0, self.watchers - done)
 
-    def _collect_change(self, operation: Operation) -> None:
+    def _record_known_change(self, operation: Operation) -> None:
         if is_announcement(operation):
             self.watchers, self.every_event = operation.value, bool(operation.revision)
         elif operation.kind is Kind.WATCH_EVENT:
@@ -115,12 +114,12 @@ class _DeliveryAudit:
             self.counts["writes"] += 1
             self._value_by_revision[operation.revision] = operation.value
             self._acked_revision_by_value[operation.value] = operation.revision
-            self.final = operation.revision if operation.client == FINAL else self.final
+            self.final_revision = operation.revision if operation.client == FINAL else self.final_revision
 
-    def _check_open(self, operation: Operation) -> None:
+    def _check_watch_open(self, operation: Operation) -> None:
         position = self._positions.get(operation.client)
         if position is None:
-            self._positions[operation.client] = _Position(operation.revision)
+            self._positions[operation.client] = _WatcherPosition(operation.revision)
         elif operation.outcome is WriteOutcome.CONFLICT:
             self.counts["compacted"] += len(self._indexes_between(position.revision, operation.revision + 1))
             position.revision = operation.revision
@@ -129,7 +128,7 @@ class _DeliveryAudit:
 
     def _check_event(self, event: Operation) -> None:
         revision, written = event.revision, self._value_by_revision[event.revision]
-        position = self._positions.setdefault(event.client, _Position(0))
+        position = self._positions.setdefault(event.client, _WatcherPosition(0))
         self.counts["events"] += 1
         if event.value != written:
             self._add_violation(
@@ -149,7 +148,7 @@ class _DeliveryAudit:
             else:
                 self._add_violation("duplicated", event, f"got revision {revision} again")
 
-    def _count_missing(self, position: _Position) -> None:
+    def _count_missing(self, position: _WatcherPosition) -> None:
         for before, event in position.gaps:
             skipped = (self._revisions[index] for index in self._indexes_between(before, event.revision))
             if missing := [revision for revision in skipped if revision not in position.late]:
@@ -174,7 +173,7 @@ def check_watches(history: RunHistory) -> Finding | None:
     for operation in history.log.of(*WATCH_KINDS):
         times.add(operation)
     silence_s = round(times.longest_silence_s(history.ended), 3)
-    names = ("writes", "events", *_VIOLATIONS, "resumed", "compacted", "moved_at_end", "unchecked")
+    names = ("writes", "events", *_VIOLATION_TEXT, "resumed", "compacted", "moved_at_end", "unchecked")
     metrics: dict[str, int | float | str | None] = {"watchers": delivery.watchers}
     metrics |= {name: delivery.counts[name] for name in names}
     if not delivery.every_event:
@@ -200,9 +199,10 @@ def check_watches(history: RunHistory) -> Finding | None:
 
 
 def _delivery_verdict(delivery: _DeliveryAudit) -> tuple[FindingStatus, str, str]:
+    """Return the finding's status, headline text and summary."""
     counts = delivery.counts
     events, watchers = f"{counts['events']:,} events", f"of {delivery.watchers:,} watchers"
-    if found := [f"{counts[name]:,} {text}" for name, text in _VIOLATIONS.items() if counts[name]]:
+    if found := [f"{counts[name]:,} {text}" for name, text in _VIOLATION_TEXT.items() if counts[name]]:
         return FindingStatus.FAILED, "watch violation", f"{events}: {', '.join(found)}"
     if counts["unchecked"]:
         text = f"{counts['unchecked']:,} {watchers} did not catch up after the run"

@@ -10,12 +10,11 @@ Clock = Callable[[], float]
 
 
 def steady_clock() -> Clock:
-    """Return a monotonic clock in epoch seconds, anchored to the wall clock once so that later changes have no
-    effect."""
+    """Return a monotonic clock in epoch seconds, anchored to the wall clock once and unaffected by its changes."""
     anchor = time.time() - time.monotonic()
     monotonic = time.monotonic
     return lambda: anchor + monotonic()
 
 
 now: Clock = steady_clock()
-"""The program's clock: all times of a run come from it, so that they can be compared."""
+"""The program's clock. All timestamps of a run come from this clock, so they are comparable."""

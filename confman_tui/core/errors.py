@@ -1,4 +1,4 @@
-"""The program's exit codes, and errors that end it with a sentence instead of a traceback."""
+"""The program's exit codes, and errors that end the program with a one-line message instead of a traceback."""
 
 from __future__ import annotations
 

@@ -54,7 +54,7 @@ _CONSOLE_GLYPHS = frozenset(bytes(range(128, 256)).decode("cp437") + "•○◄�
 
 
 def _braille_substitutes(top: str, bottom: str, both: str) -> dict[int, str]:
-    """Map each Braille pattern to a substitute, by which halves of its cell have dots."""
+    """Map each Braille code point to the character given for dots in its top half, bottom half or both halves."""
     halves = {(True, False): top, (False, True): bottom, (True, True): both, (False, False): " "}
     return {0x2800 + dots: halves[bool(dots & 0b11011), bool(dots & 0b11100100)] for dots in range(256)}
 

@@ -1,4 +1,4 @@
-"""Recognises failures caused by a limit of this machine. They say nothing about the cluster, and are no bugs."""
+"""Recognises failures caused by a resource limit of this machine, rather than by the cluster or by a bug."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ _LIMIT_BY_ERRNO = {
     errno.EACCES: LocalLimit.PERMISSION,
     errno.EPERM: LocalLimit.PERMISSION,
 }
-_LIMIT_TO_RAISE = {
+_HOW_TO_RAISE_LIMIT = {
     LocalLimit.THREADS: "`ulimit -u`, or the container's limit of processes, by 64 or more",
     LocalLimit.FILES: "`ulimit -n` to 1024 or more",
     LocalLimit.MEMORY: "`ulimit -v`, or the container's limit of memory",
@@ -98,6 +98,6 @@ def check_can_start_threads(count: int) -> None:
 def exit_reason_of(error: BaseException) -> ExitReason:
     """Return the exit reason for an unexpected error: a local limit, or else an internal error."""
     limit = local_limit_of(error)
-    if limit is not None and limit in _LIMIT_TO_RAISE:
-        return ExitReason(EXIT_USAGE, f"this machine can't run it ({limit}): raise {_LIMIT_TO_RAISE[limit]}")
+    if limit is not None and limit in _HOW_TO_RAISE_LIMIT:
+        return ExitReason(EXIT_USAGE, f"this machine can't run it ({limit}): raise {_HOW_TO_RAISE_LIMIT[limit]}")
     return ExitReason(EXIT_CRASH, f"internal error: {type(error).__name__}: {error}")

@@ -11,12 +11,12 @@ from types import ModuleType
 
 _PACKAGE = "confman_tui."
 MOVED: dict[str, str] = {}
-"""The present name of a module by its old one; the modules of a package move with it."""
+"""Maps old module names to current ones; the modules of a package move with the package."""
 _RENAMED: dict[str, dict[str, str]] = {}
-"""For each present module, the present names of its classes and functions by their old ones."""
+"""For each current module, maps the old names of its classes and functions to their current names."""
 
 
-def _read_table() -> None:
+def _parse_rename_table() -> None:
     for row in _TABLE.replace("\n  ", " ").strip().splitlines():
         modules, _, members = row.partition(": ")
         old, _, new = modules.partition(" > ")
@@ -26,18 +26,18 @@ def _read_table() -> None:
             _RENAMED.setdefault(_PACKAGE + (new or old), {}).update(re.findall(r"(\w+)>(\S+)", members))
 
 
-def _present_name(module: str) -> str:
+def _current_module_name(module: str) -> str:
     prefix = module
     while prefix and prefix not in MOVED:
         prefix = prefix.rpartition(".")[0]
-    return _present_name(MOVED[prefix] + module[len(prefix) :]) if prefix else module
+    return _current_module_name(MOVED[prefix] + module[len(prefix) :]) if prefix else module
 
 
 class MovedModules:
-    """A finder and loader for `sys.meta_path`. Both names give the same module, so its classes exist only once."""
+    """A `sys.meta_path` finder and loader that imports an old module name as the same object as the current name."""
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
-        if _present_name(name) != name:
+        if _current_module_name(name) != name:
             return ModuleSpec(name, self)  # type: ignore[arg-type]
         if name in _RENAMED and (spec := PathFinder.find_spec(name, path)) and type(spec.loader) is SourceFileLoader:
             spec.loader = _OldMembersLoader(name, spec.loader.path)
@@ -48,7 +48,7 @@ class MovedModules:
         """Return None, so that Python creates a default module; `exec_module` replaces it."""
 
     def exec_module(self, module: ModuleType) -> None:
-        sys.modules[module.__name__] = import_module(_present_name(module.__name__))
+        sys.modules[module.__name__] = import_module(_current_module_name(module.__name__))
 
 
 class _OldMembersLoader(SourceFileLoader):
@@ -601,4 +601,4 @@ workloads.registers: value_in>parse_register_value VALUE_BYTES>MAX_VALUE_BYTES
 workloads.streams.calls: rest>sleep_unless perform>send_call
 workloads.streams.leases: RENEWALS_PER_TTL>MIN_RENEWALS_PER_TTL
 """
-_read_table()
+_parse_rename_table()

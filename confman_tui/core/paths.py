@@ -1,7 +1,5 @@
-"""The program's own folders and files. Only this module knows where they are (XDG, by platformdirs).
-
-The code that writes to a folder creates it first (`ensure_folder`). Results go to ``--output-dir`` instead.
-"""
+"""The program's own folders and files. Only this module knows where they are (XDG, by platformdirs). The code that
+writes to a folder creates it first (`ensure_folder`). Results go to ``--output-dir`` instead."""
 
 from __future__ import annotations
 
@@ -64,10 +62,8 @@ def ensure_folder(folder: Path) -> Path:
 
 
 def writable_folder_or_fallback(folder: Path) -> Path:
-    """Create and return the folder or, if it is not writable, a fallback. Raises UsageError if there is none.
-
-    The fallbacks are the state folder and, unless XDG_STATE_HOME is set, a private temporary folder.
-    """
+    """Create and return the folder or, if it is not writable, a fallback. Raises UsageError if there is none. The
+    fallbacks are the state folder and, unless XDG_STATE_HOME is set, a private temporary folder."""
     try:
         return _ensure_writable(folder)
     except OSError as error:

@@ -12,12 +12,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import accumulate
 
 _UNITS_PER_PERCENT = 10_000
-"""Percentiles are counted in whole units (99.9999 is the finest), which avoids rounding errors."""
+"""Scales percents to integers (99.9999 is the finest), because floating point would make some ranks off by one."""
 
 
 def nearest_rank(percent: float, count: int) -> int:
-    """Return a percentile's rank, from 1, among ``count`` sorted values. Uses integers, because floating point would
-    sometimes be off by one."""
+    """Return a percentile's rank, counted from 1, among ``count`` sorted values."""
     return max(1, -(-round(percent * _UNITS_PER_PERCENT) * count // (100 * _UNITS_PER_PERCENT)))
 
 

@@ -1,4 +1,4 @@
-"""Looks up other processes of this machine, also where the system shows little of them, as without ``/proc``."""
+"""Checks whether a local process exists and when it started, even on systems without ``/proc``."""
 
 from __future__ import annotations
 

@@ -37,20 +37,20 @@ class SharedWriteTimes:
     @property
     def started(self) -> float:
         """When the latest write was started."""
-        return self._get(0)
+        return self._read_timestamp(0)
 
     @property
     def acknowledged(self) -> float:
         """When a write was last acknowledged."""
-        return self._get(1)
+        return self._read_timestamp(1)
 
     @property
     def acknowledged_start(self) -> float:
         """When the latest acknowledged write was started."""
-        return self._get(2)
+        return self._read_timestamp(2)
 
-    def _get(self, place: int) -> float:
-        number: float = self._read(self._map, place * _TIMESTAMP_FORMAT.size)[0]
+    def _read_timestamp(self, index: int) -> float:
+        number: float = self._read(self._map, index * _TIMESTAMP_FORMAT.size)[0]
         return number
 
 

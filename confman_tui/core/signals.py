@@ -1,6 +1,6 @@
 """Handles the signals that end the program, SIGINT (^C), SIGTERM and SIGHUP, from its first line to its last.
 
-The first signal ends the work in order, a further one ends the program at once. Before a front end has started and
+The first signal starts a graceful shutdown, a further one ends the program at once. Before a front end has started and
 after it has ended, the first signal also ends the program at once. The exit code is always 130.
 
 A signal that was ignored when the program started stays ignored: ``nohup`` does that with SIGHUP, and shells do it with
@@ -25,7 +25,7 @@ from typing import NoReturn
 
 EXIT_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 FORCED_EXIT_DELAY_S = 0.7
-"""After the second signal the program ends within this time, even if its orderly end hangs."""
+"""After the second signal the program ends within this time, even if the graceful shutdown hangs."""
 EXIT_INTERRUPTED = 130
 """As in `confman_tui.core.errors`, which takes longer to import."""
 
@@ -37,14 +37,14 @@ def unignored_exit_signals() -> tuple[signal.Signals, ...]:
 def install_exit_handlers() -> None:
     """Make each exit signal end the program at once from now on. Main thread only."""
     for number in unignored_exit_signals():
-        signal.signal(number, _end_at_once)
+        signal.signal(number, _exit_immediately)
     # If this was ignored, the system would forget how child processes ended.
     signal.signal(signal.SIGCHLD, signal.SIG_DFL)
     # The mask is inherited from whichever thread started the program, and says nothing of what its user wants.
     signal.pthread_sigmask(signal.SIG_SETMASK, ())
 
 
-def _end_at_once(number: int, frame: FrameType | None) -> None:
+def _exit_immediately(number: int, frame: FrameType | None) -> None:
     os._exit(EXIT_INTERRUPTED)
 
 
@@ -75,7 +75,7 @@ def handle_exit_signals(
 
 
 def schedule_forced_exit(last_resort: Callable[[], object] = lambda: None) -> None:
-    """Exit with code 130 after 0.7 s, whatever the threads are waiting for."""
+    """After 0.7 s, call ``last_resort`` and exit with code 130, whatever the threads are waiting for."""
 
     def wait_and_end() -> None:
         time.sleep(FORCED_EXIT_DELAY_S)

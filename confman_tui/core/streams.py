@@ -109,8 +109,7 @@ def check_terminal_supports_tui(environ: Mapping[str, str]) -> None:
 
 
 def write_result(text: str) -> None:
-    """Print a result on stdout. Raises UsageError if that fails (a full disk), unless the reader has left (``|
-    head``)."""
+    """Print a result on stdout. Raises UsageError on failure (a full disk), except for a closed pipe."""
     try:
         print(text, flush=True)
     except BrokenPipeError:

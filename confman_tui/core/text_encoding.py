@@ -14,10 +14,8 @@ _BYTE_ORDER_MARKS = (
 
 
 def decode_text(data: bytes) -> str:
-    """Decode UTF-8, or UTF-16 or UTF-32 with a byte order mark, and normalise line endings to LF.
-
-    Raises ValueError for other encodings; its message completes a sentence about the file, and names the line.
-    """
+    """Decode UTF-8, or UTF-16 or UTF-32 with a byte order mark, and normalise line endings to LF. Raises ValueError for
+    other encodings; its message completes a sentence about the file, and names the line."""
     mark, encoding = next(((mark, name) for mark, name in _BYTE_ORDER_MARKS if data.startswith(mark)), (b"", "utf-8"))
     data = data[len(mark) :]
     try:

@@ -25,7 +25,7 @@ def topics() -> list[str]:
 
 
 def topic_of(words: Sequence[str]) -> str:
-    """Return the topic that the words after ``docs`` name; raises UsageError."""
+    """Return the topic named by the arguments of ``confman-tui docs``; raises UsageError."""
     topic = "-".join(words).lower().removesuffix(".md") or INDEX
     if topic not in topics():
         raise UsageError(f"the manual has no such topic; the topics are {', '.join(topics())}")
@@ -33,7 +33,7 @@ def topic_of(words: Sequence[str]) -> str:
 
 
 def plain_text(topic: str) -> str:
-    """Return a page for a pipe: a link to another page becomes its text, followed by the topic."""
+    """Return a page for output that is not a terminal: a link to another page becomes its text and its topic."""
 
     def without_target(link: re.Match[str]) -> str:
         return link[1] if link[2] in (None, link[1].lower()) else f"{link[1]} (docs {link[2]})"

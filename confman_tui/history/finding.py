@@ -51,7 +51,6 @@ class Evidence:
 
     @property
     def zero(self) -> float:
-        """The time at which the axis shows zero: `origin`, or else the earliest bar's start."""
         return self.span[0] if self.origin is None else self.origin
 
     def time_text(self, at: float) -> str:

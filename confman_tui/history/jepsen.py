@@ -63,7 +63,7 @@ class ParsedHistory:
         except ValueError as error:
             raise MalformedHistoryError(f"line {number}: {error}") from None
         for _, operation in self._pending.values():
-            self._add(operation, end=number + 1)
+            self._add_operation(operation, end=number + 1)
 
     def _add_event(self, event: _Event, line: int) -> None:
         if event.time is not None:
@@ -84,7 +84,7 @@ class ParsedHistory:
         if event.f != invoke.f or event.key not in (invoke.key, None) or other_value:
             raise ValueError(f"f, key or value differ from the invoke in line {operation.start}")
         value = self._value_index(event.value) if ok and is_read else operation.value
-        self._add(operation, end=line, outcome=_OUTCOME_BY_EVENT_TYPE[event.type], value=value)
+        self._add_operation(operation, end=line, outcome=_OUTCOME_BY_EVENT_TYPE[event.type], value=value)
 
     def _operation_from_invoke(self, event: _Event, line: int) -> Operation:
         expected = value = NO_VALUE
@@ -94,7 +94,7 @@ class ParsedHistory:
             expected, value = map(self._value_index, event.value)
         elif event.f == "write":
             value = self._value_index(event.value)
-        key, process = "" if event.key is None else _json(event.key), f"process {event.process}"
+        key, process = "" if event.key is None else _encode_json(event.key), f"process {event.process}"
         return Operation(
             _KIND_BY_FUNCTION[event.f], "", key, value, line, line, process, WriteOutcome.UNKNOWN, revision=expected
         )
@@ -103,21 +103,19 @@ class ParsedHistory:
         if value is msgspec.UNSET:
             raise ValueError("the value is missing; an empty register is null")
         whole = isinstance(value, float) and value.is_integer()
-        return self.values.setdefault(_json(int(value) if whole else value), len(self.values))
+        return self.values.setdefault(_encode_json(int(value) if whole else value), len(self.values))
 
-    def _add(self, operation: Operation, **changes: Any) -> None:
+    def _add_operation(self, operation: Operation, **changes: Any) -> None:
         self.registers.setdefault(operation.key, []).append(msgspec.structs.replace(operation, **changes))
 
 
-def _json(value: Any) -> str:
+def _encode_json(value: Any) -> str:
     return msgspec.json.encode(value, order="sorted").decode()
 
 
 def jepsen_lines(operations: Sequence[Operation]) -> Iterator[str]:
-    """Yield register operations as JSON lines, with ``time`` in nanoseconds from the first invoke.
-
-    A process has one operation at a time, and none after an ``info``, as Jepsen's checkers require.
-    """
+    """Yield register operations as JSON lines, with ``time`` in nanoseconds from the first invoke. A process has one
+    operation at a time, and none after an ``info``, as Jepsen's checkers require."""
     total = len(operations)
     times = [
         *(operation.start for operation in operations),

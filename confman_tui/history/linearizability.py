@@ -25,7 +25,7 @@ Op = TypeVar("Op")
 State = TypeVar("State", bound=Hashable)
 
 Apply = Callable[[State, Op], tuple[bool, State]]
-"""The sequential model: returns whether the operation's outcome is possible in a state, and the next state."""
+"""The sequential model: (state, operation) -> (whether the operation's result is possible, next state)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,7 +60,7 @@ class Search(Generic[Op, State]):
 
     @property
     def culprit(self) -> Op:
-        """The first operation at whose end no valid order is left. Set once `run` has returned False."""
+        """The first operation that no valid order can explain. Available once `run` has returned False."""
         return self._operations[self._operation_at_position[self._furthest_end_position]].operation
 
     def run(self, max_steps: int = MAX_STEPS) -> bool | None:
@@ -79,52 +79,51 @@ class Search(Generic[Op, State]):
                 if not path:
                     return False
                 place, placed, self._state = path.pop()
-                self._unplace(place)
+                self._unplace_operation(place)
             else:
                 fits, state = self._apply(self._state, self._operations[self._operation_at_position[place]].operation)
-                if fits and (*(after := placed.plus(self._operation_at_position[place])), state) not in tried:
+                if fits and (*(after := placed.with_operation(self._operation_at_position[place])), state) not in tried:
                     tried.add((*after, state))
                     work += _TRIES_PER_STEP + after.later.bit_length() // 64
                     path.append((place, placed, self._state))
                     placed, self._state = after, state
-                    self._place(place)
+                    self._place_operation(place)
                     place = 0
             place = self._next_position[place]
         return True
 
-    def _place(self, start: int) -> None:
-        self._unlink(start)
-        self._unlink(self._end_position_of[self._operation_at_position[start]])
+    def _place_operation(self, start_position: int) -> None:
+        self._unlink_event(start_position)
+        self._unlink_event(self._end_position_of[self._operation_at_position[start_position]])
         self._unplaced_count -= 1
 
-    def _unplace(self, start: int) -> None:
-        self._link(self._end_position_of[self._operation_at_position[start]])
-        self._link(start)
+    def _unplace_operation(self, start_position: int) -> None:
+        self._relink_event(self._end_position_of[self._operation_at_position[start_position]])
+        self._relink_event(start_position)
         self._unplaced_count += 1
 
-    def _unlink(self, place: int) -> None:
-        before, after = self._previous_position[place], self._next_position[place]
+    def _unlink_event(self, position: int) -> None:
+        before, after = self._previous_position[position], self._next_position[position]
         self._next_position[before] = after
         if after:
             self._previous_position[after] = before
 
-    def _link(self, place: int) -> None:
-        before, after = self._previous_position[place], self._next_position[place]
-        self._next_position[before] = place
+    def _relink_event(self, position: int) -> None:
+        before, after = self._previous_position[position], self._next_position[position]
+        self._next_position[before] = position
         if after:
-            self._previous_position[after] = place
+            self._previous_position[after] = position
 
 
 class _Placed(NamedTuple):
-    """The set of operations that are already placed in the linearization, in a form that stays small however long the
-    history is."""
+    """The set of operations already placed in the linearization; it stays small however long the history is."""
 
     first: int
     """The number of the first operation that is not placed; all lower ones are."""
     later: int
     """A bit mask in which bit i is set if operation ``first + i`` is placed."""
 
-    def plus(self, number: int) -> _Placed:
+    def with_operation(self, number: int) -> _Placed:
         bits = self.later | 1 << (number - self.first)
         full = (bits ^ (bits + 1)).bit_length() - 1
         return _Placed(self.first + full, bits >> full)

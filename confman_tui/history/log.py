@@ -14,7 +14,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 RECORD = Struct("<BBB6sHQddIq")
 """Kind, outcome, key prefix, key digits, node, value, start, end, client, revision. Saved histories have this form."""
 MAX_SAVED_OPERATIONS = 1_400_000
-"""This many operations take 66 MB before compression."""
+"""The most operations in a saved history; they take 66 MB before compression."""
 _KIND_OFFSET, _OUTCOME_OFFSET = 0, 1
 _CHUNK_BYTES = 1 << 18
 _LITERAL_KEY_PREFIX = 255
@@ -36,8 +36,7 @@ class OperationLog:
         self.nodes: dict[str, int] = {}
         self.prefixes: dict[str, int] = {}
         self.keys: dict[str, int] = {}
-        """`nodes`, `prefixes` and `keys` map node URLs, key prefixes and whole keys to the numbers that replace them in
-        the records."""
+        """`nodes`, `prefixes` and `keys` map node URLs, key prefixes and whole keys to their numbers in records."""
         self._open_chunks: dict[tuple[bool, str], bytearray] = {}
         self._spill = SpillFile()
 
@@ -64,6 +63,7 @@ class OperationLog:
         return chunk
 
     def _pack_key(self, key: str) -> tuple[int, bytes]:
+        """Return the key's prefix number and six-byte digits field for a `RECORD`."""
         head, tail = key[:-12], key[-12:]
         try:
             digits = bytes.fromhex(tail)
@@ -100,11 +100,11 @@ class OperationLog:
 
     def count(self, namespace: str | None = None) -> int:
         """Return the number of writes that are read back, in one namespace or in all."""
-        return sum(map(len, self._chunks(namespace))) // RECORD.size
+        return sum(map(len, self._read_back_chunks(namespace))) // RECORD.size
 
     def outcome_columns(self, namespace: str | None = None) -> Iterator[bytes]:
         """Yield the outcomes of `writes` in order, a byte each, without unpacking millions of records."""
-        return (bytes(chunk)[_OUTCOME_OFFSET :: RECORD.size] for chunk in self._chunks(namespace))
+        return (bytes(chunk)[_OUTCOME_OFFSET :: RECORD.size] for chunk in self._read_back_chunks(namespace))
 
     def outcomes(self, namespace: str | None = None) -> tuple[int, int, int]:
         """Return how many of the writes that are read back were acknowledged, failed and indeterminate."""
@@ -114,18 +114,19 @@ class OperationLog:
         ok, unknown = counts[WriteOutcome.ACKNOWLEDGED], counts[WriteOutcome.UNKNOWN]
         return ok, counts.total() - ok - unknown, unknown
 
-    def _chunks(self, namespace: str | None) -> Chunks:
+    def _read_back_chunks(self, namespace: str | None) -> Chunks:
         return [chunk for name in self.namespaces if namespace in (None, name) for chunk in self.parts[True, name]]
 
-    def _select(self, part: tuple[bool, str], offset: int, wanted: bytes) -> Iterator[Operation]:
-        """Yield the operations with a ``wanted`` byte at ``offset``, except those added during the iteration."""
+    def _select(self, part: tuple[bool, str], offset: int, byte_values: bytes) -> Iterator[Operation]:
+        """Yield the operations of an entry of `parts` whose record has one of ``byte_values`` at ``offset``. Operations
+        added during the iteration are skipped."""
         sizes = [(chunk, len(chunk)) for chunk in self.parts.get(part, ())]
         nodes, prefixes, keys = tuple(self.nodes), tuple(self.prefixes), tuple(self.keys)
         for chunk, size in sizes:
             data = bytes(chunk)[:size]
             column = data[offset :: RECORD.size]
-            for record in RECORD.iter_unpack(data) if any(byte in column for byte in wanted) else ():
-                if record[offset] in wanted:
+            for record in RECORD.iter_unpack(data) if any(byte in column for byte in byte_values) else ():
+                if record[offset] in byte_values:
                     kind, outcome, prefix, digits, node, value, start, end, client, revision = record
                     key = (
                         keys[int.from_bytes(digits, "little")]

@@ -62,13 +62,13 @@ class Operation(Struct, frozen=True, array_like=True, gc=False):
     outcome: WriteOutcome
     """Ok (``ACKNOWLEDGED``), failed without effect (``REFUSED``, ``CONFLICT``) or indeterminate (``UNKNOWN``)."""
     due: float | None = None
-    """When the request was due in an open loop. Not logged."""
+    """The scheduled send time of a request in an open loop. Not logged."""
     client: Annotated[int, Meta(ge=0, lt=1 << 32)] = 0
     """Number of the user, reader or watcher."""
     revision: Annotated[int, Meta(ge=-(1 << 63), le=(1 << 63) - 1)] = 0
     """A second number that depends on the kind: a revision, the value that a CAS expects, a TTL."""
     rejected: bool = False
-    """Whether the request itself was wrong, which says nothing about the cluster's availability. Not logged."""
+    """Whether the cluster rejected the request as invalid, which says nothing about availability. Not logged."""
 
     @property
     def ok(self) -> bool:

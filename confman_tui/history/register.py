@@ -20,11 +20,9 @@ class RegisterPace:
     reads_per_s: float = 3.0
     """The read rate of each node's own reader."""
     writes_per_s: float = 1.5
-    """The write rate of all registers together. After each write, the writer reads the register from the next node in
-    turn."""
+    """The total write rate. After each write, the writer reads the register from the next node in turn."""
     alert_times: float = 4.0
-    """Both rates are multiplied by this while the cluster is polled faster, as around an election, when reads are more
-    likely to be stale."""
+    """Multiplies both rates during fast polling, as around an election, when stale reads are more likely."""
 
 
 DEFAULT_PACE = RegisterPace()

@@ -22,6 +22,7 @@ from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
 FINAL = 1
+"""Marks the last watch write, and the lease operations made after the run; see the table above."""
 MAX_SAMPLES = 1200
 WATCH_KINDS = (Kind.WATCH_PUT, Kind.WATCH_OPEN, Kind.WATCH_EVENT)
 LEASE_KINDS = (Kind.LEASE_GRANT, Kind.LEASE_RENEW, Kind.LEASE_CHECK)
@@ -53,17 +54,15 @@ class StreamSample:
     """Leases that were renewed within their TTL; None without leases."""
     expired: int = 0
     revoked: int = 0
-    """Leases lost so far: `expired` ones were not renewed in time, `revoked` ones were lost despite an acknowledged
-    renewal."""
+    """Leases lost so far: `expired` were not renewed in time, `revoked` were lost despite an acknowledged renewal."""
 
     @property
     def covers_stall(self) -> bool:
-        """Always False. Graphs ask this of the load's samples, to find those taken while the load generator was
-        stalled."""
+        """Whether the load generator stalled during the sample: always False. Graphs read this of every sample."""
         return False
 
     def merged(self, later: StreamSample) -> StreamSample:
-        """Return one sample with the worst values of both."""
+        """Return a sample that spans both, with the max latencies and the other values of ``later``."""
 
         def worst(first: dict[str, float], second: dict[str, float]) -> dict[str, float]:
             return {node: max(first.get(node, 0.0), second.get(node, 0.0)) for node in first | second}

@@ -10,15 +10,15 @@ from confman_tui.core.quorum import quorum_of
 
 @dataclass(frozen=True, slots=True)
 class UnreadNode:
-    """A node that was left out of a verification."""
+    """A node that was left out of a verification, with a reason such as ``not ready for 30 s``."""
 
     node: str
     why: str
-    """The reason as text, such as ``not ready for 30 s``."""
 
 
 class Breach(StrEnum):
-    """The kind of durability violation of one key."""
+    """The kind of durability violation. An acknowledged write is `LOST` if a majority of the nodes lacks it, and
+    `DIVERGED` if a caught-up minority does. A `PHANTOM` is a refused write that is present."""
 
     LOST = "lost"
     DIVERGED = "diverged"
@@ -41,8 +41,7 @@ class BrokenKey:
 
 @dataclass(frozen=True, slots=True)
 class Verification:
-    """The result of reading a run's writes back from the nodes. Unless noted otherwise, the integer fields count
-    writes."""
+    """The result of reading a run's writes back from the nodes. Integer fields count writes unless noted otherwise."""
 
     acknowledged: int = 0
     refused: int = 0
@@ -72,8 +71,7 @@ class Verification:
     asked: bool = True
     """Whether verification was requested; False with ``--verify off``."""
     by_probe: int = 0
-    """How many of the acknowledged writes came from the background write probe, not from the load. The run's own
-    metrics leave these out."""
+    """Acknowledged writes from the background write probe, not from the load; the run's metrics exclude them."""
     diverged: int = 0
     """Acknowledged, but permanently absent or different on a node that has caught up, though not on a majority."""
     not_caught_up: int = 0

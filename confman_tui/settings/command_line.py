@@ -75,7 +75,7 @@ def parse(argv: Sequence[str]) -> ParsedCommandLine:
         raise UsageError(_unknown_flag_message(error.option_name, argv)) from None
     except click.BadOptionUsage as error:
         raise UsageError(_wrong_value_message(error.option_name)) from None
-    flags = {**_flags(context), **dict.fromkeys(off, False)}
+    flags = {**_given_flags(context), **dict.fromkeys(off, False)}
     command, *words = _command_and_arguments(context.params["words"])
     if context.params["version"]:
         write_result(f"{PROGRAM} {__version__}")
@@ -120,7 +120,7 @@ def _expand_switch_values(argv: Sequence[str]) -> tuple[list[str], list[str]]:
     return words, off
 
 
-def _flags(context: click.Context) -> dict[str, str | bool | Sequence[str]]:
+def _given_flags(context: click.Context) -> dict[str, str | bool | Sequence[str]]:
     flags = {}
     for parameter, value in context.params.items():
         setting = BY_NAME.get(parameter.replace("_", "-"))
@@ -141,7 +141,7 @@ def _command_and_arguments(words: Sequence[str]) -> Sequence[str]:
         return words
     stray = words[1:] if words[0] in SUBCOMMANDS else words
     if stray:
-        raise UsageError(_stray_word_message(stray[0]))
+        raise UsageError(_unexpected_argument_message(stray[0]))
     return words
 
 
@@ -171,8 +171,8 @@ def _wrong_value_message(flag: str) -> str:
     return f"{flag} takes no value" if setting is None or setting.switch else f"{flag} needs a value: {setting.metavar}"
 
 
-def _stray_word_message(word: str) -> str:
-    """Format the error, repeating the word only if it looks like a command: it may be an API key."""
+def _unexpected_argument_message(word: str) -> str:
+    """Format the error, quoting the argument only if it looks like a command, because it may be an API key."""
     allowed = f"the commands are {', '.join(SUBCOMMANDS)}"
     if not re.fullmatch("[a-z][a-z-]{0,15}", word):
         return f"a word on the command line is neither a flag's value nor a command; {allowed}"

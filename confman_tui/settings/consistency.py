@@ -35,7 +35,7 @@ from confman_tui.systems import CONFMAN, ETCD
 
 _DEMO_FLAGS = ("etcd", *(name for name in BY_NAME if name.startswith("demo-")))
 _DRILL_FLAGS = ("rounds", "fault", "max-unavailable")
-_WRITING_FLAGS = (
+_FLAGS_THAT_WRITE_DATA = (
     "demo",
     "tier",
     "fresh",
@@ -76,7 +76,7 @@ def make_consistent(draft: Draft) -> None:
     _resolve_fault_seed(draft)
     _check_routing(draft)
     if draft.command == BENCH:
-        _check_bench(draft)
+        _check_bench_flags(draft)
     _check_flags_that_need_another(draft)
     formats = {REPORT: REPORT_FORMATS, EXPORT: EXPORT_FORMATS}.get(draft.command, ())
     if draft.given_as_flag("format") and (format := draft.values["format"]) not in formats:
@@ -95,7 +95,7 @@ def _resolve_read_only(draft: Draft) -> None:
         return
     if not values["namespaces"]:
         raise UsageError("--read-only needs --namespace NAME, whose keys are read")
-    _refuse_flags(draft, _WRITING_FLAGS, "--read-only writes nothing, so leave {flag} out")
+    _refuse_flags(draft, _FLAGS_THAT_WRITE_DATA, "--read-only writes nothing, so leave {flag} out")
     reading = tuple(name for name in scenarios.names() if scenarios.by_name(name).workload.read_only)
     writing = [name for name in values["scenario_names"] if name not in reading]
     if draft.given_as_flag("scenario") and writing:
@@ -183,8 +183,7 @@ def _resolve_drill_load(draft: Draft) -> None:
 
 
 def _resolve_cluster(draft: Draft) -> None:
-    """Choose between the demo and a cluster given by address. The setting whose source has the higher precedence wins;
-    if both come from the same source, raise UsageError."""
+    """Choose the demo or a cluster given by address, by source precedence. Raise UsageError if the sources tie."""
     if draft.command == DEMO:
         draft.values["demo"] = True
         return
@@ -318,19 +317,19 @@ def _resolve_fault_seed(draft: Draft) -> None:
         values["seed"] = secrets.randbelow(1_000_000)
 
 
-def _resolve_series_steps(draft: Draft, name: str, steps: str) -> None:
-    setting = BY_NAME[name]
+def _resolve_series_steps(draft: Draft, setting_name: str, steps_field: str) -> None:
+    setting = BY_NAME[setting_name]
     given = draft.values[setting.field] or ()
     if len(given) > 1 and draft.command in (*MONITORING, CAPACITY, DRILL, SWEEP):
-        if draft.given_as_flag(name):
-            raise UsageError(f"--{name}: a {draft.command} takes one value; several make a series of runs")
+        if draft.given_as_flag(setting_name):
+            raise UsageError(f"--{setting_name}: a {draft.command} takes one value; several make a series of runs")
         # A series set in the environment or the file does not apply here.
         given = () if setting.default is None else setting.parse(setting.default)
     draft.values[setting.field] = given[0] if given else None
-    draft.values[steps] = given if len(given) > 1 else ()
+    draft.values[steps_field] = given if len(given) > 1 else ()
 
 
-def _check_bench(draft: Draft) -> None:
+def _check_bench_flags(draft: Draft) -> None:
     values = draft.values
     headless, results_only = values["headless"], values["results_only"]
     if draft.given_as_flag("json") and not (headless or results_only):
@@ -394,8 +393,8 @@ def _check_flags_that_need_another(draft: Draft) -> None:
         _refuse_flags(draft, ["restart-cmd"], "{flag} needs --allow-faults")
 
 
-def _refuse_flags(draft: Draft, names: Iterable[str], sentence: str) -> None:
-    """Raise UsageError if any of these settings is given as a flag, which replaces ``{flag}`` in ``sentence``."""
+def _refuse_flags(draft: Draft, names: Iterable[str], message: str) -> None:
+    """Raise UsageError if any of these settings is given as a flag, which replaces ``{flag}`` in ``message``."""
     for name in names:
         if draft.given_as_flag(name):
-            raise UsageError(sentence.format(flag=f"--{name}"))
+            raise UsageError(message.format(flag=f"--{name}"))

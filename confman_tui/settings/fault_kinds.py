@@ -25,11 +25,11 @@ class FaultKind(StrEnum):
     DEAFEN = "deafen"
     """The node's incoming Raft messages are lost, but its own arrive and it serves HTTP (demo cluster only)."""
     SLOW = "slow"
-    """Each message that it sends to another node is late (demo cluster only)."""
+    """The node's messages to other nodes are delayed (demo cluster only)."""
     LOSE = "lose"
-    """A share of the messages that other nodes send to it is lost (demo cluster only)."""
+    """A share of the messages that other nodes send to the node is lost (demo cluster only)."""
     PARTITION = "partition"
-    """Its Raft link with one other node, the peer, is cut (on the demo cluster, or by command)."""
+    """The node's Raft link with one other node, the peer, is cut (on the demo cluster, or by command)."""
 
 
 PAST_TENSE = {

@@ -81,7 +81,7 @@ class CommandTarget:
     name: str
     """What the node calls itself; on etcd, its numeric ID."""
     member: str = ""
-    """Its name in the cluster's member list; empty if that is not known."""
+    """The node's name in the cluster's member list; empty if that is not known."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,7 +109,7 @@ class FaultMeans:
 
     @property
     def injects_by_command(self) -> bool:
-        """Whether commands cause faults, instead of only starting again what a signal has killed."""
+        """Whether commands inject faults, rather than only restarting nodes that a signal has killed."""
         return bool(self.commands.keys() - {FaultKind.RESTART})
 
     @property
@@ -159,10 +159,10 @@ class FaultMeans:
     ) -> tuple[str, ...]:
         """Return the command for a node; ``peer`` is the other end of a partition. Raise ValueError if a needed name is
         unknown or unsafe. The error's text is meant to follow the node's name."""
-        peers = {} if peer is None else self._placeholders(kind, peer, "peer_")
-        return self._fill_placeholders(kind, self._placeholders(kind, target, "") | peers)
+        peers = {} if peer is None else self._placeholder_values(kind, peer, "peer_")
+        return self._fill_placeholders(kind, self._placeholder_values(kind, target, "") | peers)
 
-    def _placeholders(self, kind: FaultKind, target: CommandTarget, prefix: str) -> dict[str, str]:
+    def _placeholder_values(self, kind: FaultKind, target: CommandTarget, prefix: str) -> dict[str, str]:
         positions = {"host": target.host, "port": str(target.port)}
         positions |= {"number": str(target.number), "index": str(target.number - 1)}
         found = _PLACEHOLDER.findall(self.commands[kind])

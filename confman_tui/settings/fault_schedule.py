@@ -55,7 +55,7 @@ class FaultStep:
     at_s: float
     """Seconds from the run's first request."""
     for_s: float | None = None
-    """Seconds until it is undone; None: it lasts until another step undoes it, or to the run's end."""
+    """Seconds until the fault is undone; None: until another step undoes it, or to the run's end."""
     amount: float | None = None
     """Seconds that messages are late (``slow``), or the share of them that is lost (``lose``)."""
     peer: str = ""

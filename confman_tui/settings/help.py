@@ -1,4 +1,4 @@
-"""The texts of ``--help`` and ``--help-all``, of the program and of each command."""
+"""Builds the output of ``--help`` and ``--help-all``, for the program and for each command."""
 
 from __future__ import annotations
 
@@ -161,6 +161,7 @@ def help_text(command: str, *, everything: bool = False) -> str:
 
 
 def _flag_groups(command: str) -> list[tuple[str, list[tuple[str, str]]]]:
+    """Return each heading of the command's help with its `flag_row` rows."""
     shown = [setting for setting in SETTINGS if command in setting.commands]
     return [
         (name, [flag_row(setting, command) for setting in settings])
@@ -175,6 +176,7 @@ def _short_flag_row(setting: Setting, command: str) -> tuple[str, str]:
 
 
 def flag_row(setting: Setting, command: str) -> tuple[str, str]:
+    """Return a setting's row in the help: (flag with its metavar, description)."""
     text = setting.help
     if setting.env_only:
         return str(setting.env), text

@@ -11,8 +11,7 @@ class PayloadKind(StrEnum):
     JSON = "json"
     """JSON that looks like configuration and differs from write to write: zlib compresses it to a third to a fifth."""
     SAME = "same"
-    """One value for all writes of a run, as in Confman's own benchmarks. A store that compresses needs almost no
-    space."""
+    """One value for all writes of a run, as in Confman's own benchmarks. It compresses to almost nothing."""
 
 
 KIND_TEXT = {

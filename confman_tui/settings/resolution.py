@@ -37,7 +37,7 @@ class ResolvedSettings:
             if setting.flag_only or self.settings.command not in setting.commands:
                 continue
             origin = self.origins[setting.name]
-            rows.append((setting.name, self._value_shown(setting, origin), origin.where))
+            rows.append((setting.name, self._display_value(setting, origin), origin.where))
         rows += [(f"keys.{name}", keys, str(self.config_file)) for name, keys in sorted(self.settings.keys.items())]
         widths = [max(len(row[column]) for row in rows) for column in (0, 1)]
         lines = [f"{name:<{widths[0]}}  {value:<{widths[1]}}  {where}" for name, value, where in rows]
@@ -46,7 +46,7 @@ class ResolvedSettings:
             lines.append(f"settings file: {self.config_file}{there}")
         return "\n".join(lines)
 
-    def _value_shown(self, setting: Setting, origin: Origin) -> str:
+    def _display_value(self, setting: Setting, origin: Origin) -> str:
         if setting.name == "tier" and self.settings.command == CLEAN and self.settings.clean_tier is None:
             return "(all)"
         if origin.text is None:

@@ -97,6 +97,7 @@ class Scenario:
 
     @property
     def wait_s(self) -> tuple[float, float]:
+        """The shortest and longest think time."""
         return self.workload.think_s
 
     def without_value_sizes(self) -> Scenario:
@@ -130,9 +131,9 @@ def scenario_from_workload(
     return Scenario(WORKLOAD_HOTKEY, workload.name, users, duration_s, target, workload=workload, rate=rate)
 
 
-def _ycsb(name: str, reads: float, updates: float) -> Scenario:
+def _ycsb(name: str, read_weight: float, update_weight: float) -> Scenario:
     """Build a YCSB core workload. Its record of ten 100-byte fields is one value here."""
-    mix = {OperationKind.GET: reads, OperationKind.OVERWRITE: updates}
+    mix = {OperationKind.GET: read_weight, OperationKind.OVERWRITE: update_weight}
     return scenario_from_workload(
         Workload(mix, keys=1000, distribution=Distribution.ZIPFIAN, value_sizes=((1000, 1),), name=name)
     )

@@ -50,7 +50,6 @@ MONITORING = frozenset({STATUS, WATCH})
 POLLING_COMMANDS = LOAD_COMMANDS | MONITORING
 NEEDS_CLUSTER = POLLING_COMMANDS | {CLEAN}
 READS_RUNS = frozenset({RUNS, COMPARE, REPORT, REPLAY, EXPORT, CHECK})
-"""Commands that work on saved runs and need no cluster."""
 EVERY_COMMAND = NEEDS_CLUSTER | {DEMO, WORKER} | READS_RUNS
 """All commands but ``docs``, which reads no settings."""
 
@@ -60,7 +59,8 @@ ENV_PREFIX = "CONFMAN_BENCH_"
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """How one field of `Settings` can be set: by flag, environment variable, settings file or default."""
+    """How one field of `Settings` can be set: by flag, environment variable, settings file or default. ``short`` is its
+    one-letter flag, and ``commands`` are the commands that accept it."""
 
     field: str
     name: str
@@ -71,28 +71,26 @@ class Setting:
     """The heading under which ``--help`` lists it."""
     commands: frozenset[str]
     parse: Callable[[str], Any]
-    """Parses the text. On bad input it raises ValueError with a message that can follow the setting's name ("must be
-    …")."""
+    """Parses the text, or raises ValueError with a message to follow the setting's name ("must be …")."""
     default: str | None
     """The default as text; None: not set."""
     help: str
     short: str = ""
     alias: str = ""
-    """Another flag for it, as other tools spell it; also a key of the settings file."""
+    """A second flag, as other tools spell it; also accepted as a key of the settings file."""
     many: bool = False
-    """May be given several times; the value is then a tuple."""
+    """Whether the flag is repeatable; the value is then a tuple."""
     listed: bool = False
     """Whether the value is a comma-separated list, which the settings file may also give as an array."""
     by_scenario: bool = False
-    """Whether the settings file may give different values per scenario, in a table keyed by scenario name or
-    ``all``."""
+    """Whether the settings file may give a table of values, keyed by scenario name or ``all``."""
     flag_only: bool = False
-    """Only a flag can set it, because it applies to one invocation."""
+    """Whether only a flag can set the value, because it applies to one invocation."""
     secret: bool = False
     bare: str = ""
     """The value if the flag is given without one; empty: the flag needs a value."""
     env_only: bool = False
-    """Only the environment sets it: other users can read a flag, and a file persists too long."""
+    """Whether only the environment can set the value: other users can read a flag, and a file persists too long."""
     in_file: bool = False
     """Whether the settings file may set it although it is ``env_only``."""
 
@@ -126,7 +124,7 @@ def setting(
     short: str = "",
     alias: str = "",
     bare: str = "",
-    **more: bool,
+    **attributes: bool,
 ) -> Any:
     """Declare a settable field of `Settings`, with the arguments of `Setting`. ``usage`` is the flag with its metavar
     (``--wait TIME``); a flag alone is a switch, off by default. Pass ``repr=False`` for possible secrets."""
@@ -142,6 +140,6 @@ def setting(
         "short": short,
         "alias": alias,
         "bare": bare,
-        **more,
+        **attributes,
     }
     return field(metadata=described, repr=repr)

@@ -1,4 +1,4 @@
-"""The TUI's themes, and the last chosen one, which the program remembers."""
+"""The TUI's colour themes, and saving the last chosen theme."""
 
 from __future__ import annotations
 

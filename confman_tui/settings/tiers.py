@@ -39,13 +39,13 @@ TIERS: Final[Mapping[str, Tier]] = {
         Tier("large-1mb", 10, 50, 1_024_000),
     )
 }
-"""The tiers by name. One name may begin with another one and a hyphen."""
+"""The tiers by name. A tier's name may be a prefix of another's, as with ``large`` and ``large-1mb``."""
 
 _OUR_NAMESPACE_PATTERN = rf"(?a)bench-(?:{'|'.join(TIERS)})-(?:\d{{3}}|owner)|{'|'.join(SHARED_NAMESPACES)}"
 
 
 def is_ours(namespace: str) -> bool:
-    """Return whether this program creates a namespace of this name; ``bench-mine`` is someone else's."""
+    """Return whether this program creates a namespace of this name; the prefix ``bench-`` alone is not enough."""
     return re.fullmatch(_OUR_NAMESPACE_PATTERN, namespace) is not None
 
 

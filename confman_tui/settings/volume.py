@@ -11,8 +11,7 @@ from confman_tui.settings.tiers import TIERS
 from confman_tui.settings.values import format_size
 
 MAX_UNCONFIRMED_BYTES = 2 * 1024**3
-"""The most that seeding may write per node without the user's confirmation: four times the largest built-in data
-set."""
+"""The max that seeding may write per node without confirmation: four times the largest built-in data set."""
 
 
 @dataclass(frozen=True, slots=True)

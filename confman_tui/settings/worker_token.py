@@ -12,8 +12,7 @@ VARIABLE = "CONFMAN_BENCH_WORKER_TOKEN"
 MIN_BYTES = 16
 _MAX_CHARS = 1024
 _MIN_DISTINCT_BYTES = 8
-"""A token with fewer distinct byte values is rejected as not random. For 16 random bytes, that happens once in 10 ** 10
-times."""
+"""A token with fewer distinct byte values is rejected as not random; 1 in 10 ** 10 random 16-byte tokens is."""
 _REQUIREMENT_TEXT = (
     "must be at least 128 random bits: 32 or more hex digits (`openssl rand -hex 16`), or as much in base64 "
     "(`openssl rand -base64 24`)"
@@ -26,7 +25,7 @@ def parse(text: str) -> str:
     text = text.strip()
     if len(text) > _MAX_CHARS:
         raise ValueError(f"is longer than {_MAX_CHARS} characters; it {_REQUIREMENT_TEXT}")
-    token = _decoded(text)
+    token = _decode_hex_or_base64(text)
     if token is None:
         raise ValueError(f"is neither hex nor base64; it {_REQUIREMENT_TEXT}")
     if len(token) < MIN_BYTES:
@@ -36,7 +35,7 @@ def parse(text: str) -> str:
     return token.hex()
 
 
-def _decoded(text: str) -> bytes | None:
+def _decode_hex_or_base64(text: str) -> bytes | None:
     if re.fullmatch(r"[0-9A-Fa-f]+", text):
         return bytes.fromhex(text) if len(text) % 2 == 0 else None
     bare = text.rstrip("=").replace("-", "+").replace("_", "/")

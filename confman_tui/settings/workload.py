@@ -15,8 +15,7 @@ MAX_WATCHERS = 1000
 MAX_LEASES = 10_000
 MAX_SEEDED_BYTES = 512 * MB
 MAX_LISTED_VALUE = 32 * KB
-"""The largest value size in bytes for a workload with list operations. A list is a single response, from which Confman
-omits values of 64 KB."""
+"""The max value size in bytes with list operations. A list is one response, from which Confman omits 64 KB values."""
 MIN_UNIQUE_VALUE = 16
 """The minimum size in bytes at which each written value can be unique."""
 
@@ -54,6 +53,7 @@ class Workload:
     mix: Mapping[OperationKind, float] = field(hash=False)
     """The positive weight of each operation that is sent."""
     think_s: tuple[float, float] = (0.0, 0.0)
+    """The shortest and longest think time."""
     keys: int = 0
     """Number of keys that are created for the run. 0: none, and reads go to the tier's seeded keys."""
     distribution: Distribution = Distribution.UNIFORM

@@ -72,7 +72,7 @@ def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
     return scenarios.scenario_from_workload(workload, **pace)
 
 
-def _normalise_keys(table: Mapping[str, object], known: Collection[str], what: str) -> dict[str, object]:
+def _normalise_keys(table: Mapping[str, object], known: Collection[str], key_kind: str) -> dict[str, object]:
     found: dict[str, object] = {}
     for written, value in table.items():
         name = written.strip().lower().replace("-", "_")
@@ -84,7 +84,7 @@ def _normalise_keys(table: Mapping[str, object], known: Collection[str], what: s
             if name in tuple(OperationKind):
                 raise ValueError(f"{name} belongs in the table [operations]")
             hint = f" (did you mean {close}?)" if (close := values.closest(name, known)) else ""
-            raise ValueError(f"unknown {what} {values.quote_input(written)}{hint}; allowed: {', '.join(known)}")
+            raise ValueError(f"unknown {key_kind} {values.quote_input(written)}{hint}; allowed: {', '.join(known)}")
         found[name] = value
     return found
 
@@ -168,19 +168,19 @@ def _parse_name(text: str) -> str:
             f"{values.quote_input(text)} must be up to {_MAX_NAME_CHARS} letters (a-z), digits and "
             "hyphens, a letter first"
         )
-    if _is_reserved(name):
+    if _is_reserved_scenario_name(name):
         raise ValueError(f"{name} is the name of a built-in scenario or command; choose another")
     return name
 
 
 def scenario_name_from_stem(stem: str) -> str:
     name = re.sub(r"[^a-z0-9]+", "-", stem.lower()).strip("-")
-    if not name[:1].isalpha() or _is_reserved(name):
+    if not name[:1].isalpha() or _is_reserved_scenario_name(name):
         name = f"workload-{name}"
     return name[:_MAX_NAME_CHARS].strip("-")
 
 
-def _is_reserved(name: str) -> bool:
+def _is_reserved_scenario_name(name: str) -> bool:
     taken = (*scenarios.names(), *scenarios.GROUPS, scenarios.DRILL_NAME, "sweep", "watch", "capacity")
     return scenarios.name_with_users(name, 1) in {scenarios.name_with_users(other, 1) for other in taken}
 

@@ -18,8 +18,8 @@ _MAX_PERIODS = 9
 
 @dataclass(slots=True, order=True)
 class _ViolationPeriod:
-    first: float
-    last: float
+    start: float
+    end: float
     breach: Breach
     node: str
     count: int = 0
@@ -34,7 +34,7 @@ class Violations:
     def add(self, breach: Breach, write: Operation) -> None:
         at = write.end
         second = self._seconds.setdefault((breach, write.node, int(at)), _ViolationPeriod(at, at, breach, write.node))
-        second.first, second.last, second.count = min(second.first, at), max(second.last, at), second.count + 1
+        second.start, second.end, second.count = min(second.start, at), max(second.end, at), second.count + 1
 
     def evidence(self, history: RunHistory) -> Evidence:
         """Return a sentence and a bar for each of the first periods, and a bar for the fault nearest to each."""
@@ -42,10 +42,10 @@ class Violations:
         for one in periods[:_MAX_PERIODS]:
             what = f"{one.count:,} {one.breach}"
             how = "refused" if one.breach is Breach.PHANTOM else "acknowledged"
-            when = f"{one.first - history.started:.2f} to {one.last - history.started:.2f} s into the run"
+            when = f"{one.start - history.started:.2f} to {one.end - history.started:.2f} s into the run"
             cause = _nearest_cause(one, history)
             notes.append(f"{what}: {how} by {host(one.node)} {when}; {_timing_text(one, cause)}.")
-            bars += [Bar(one.node, one.first, one.last, what, violation=True), *filter(None, [cause])]
+            bars += [Bar(one.node, one.start, one.end, what, violation=True), *filter(None, [cause])]
         if more := periods[_MAX_PERIODS:]:
             notes.append(f"{sum(one.count for one in more):,} more in {len(more):,} later periods.")
         ordered = tuple(sorted(dict.fromkeys(bars), key=lambda bar: bar.start))
@@ -55,9 +55,9 @@ class Violations:
         periods: list[_ViolationPeriod] = []
         for (breach, node, _), second in sorted(self._seconds.items()):
             last = periods[-1] if periods else None
-            if last is None or (last.breach, last.node) != (breach, node) or second.first - last.last > _PERIOD_GAP_S:
-                periods.append(last := _ViolationPeriod(second.first, second.last, breach, node))
-            last.last, last.count = second.last, last.count + second.count
+            if last is None or (last.breach, last.node) != (breach, node) or second.start - last.end > _PERIOD_GAP_S:
+                periods.append(last := _ViolationPeriod(second.start, second.end, breach, node))
+            last.end, last.count = second.end, last.count + second.count
         return sorted(periods)
 
 
@@ -69,11 +69,11 @@ def _nearest_cause(period: _ViolationPeriod, history: RunHistory) -> Bar | None:
         if fault.kind in ALL_FAULTS and (end := next(undone, max(fault.at, history.ended))) >= history.started:
             causes.append(Bar(fault.node, fault.at, end, str(fault.kind)))
     causes = causes or [Bar(node, at, at, "leadership loss") for at, node in history.leaders_lost]
-    return min(causes, key=lambda bar: max(bar.start - period.last, period.last - bar.end, 0.0), default=None)
+    return min(causes, key=lambda bar: max(bar.start - period.end, period.end - bar.end, 0.0), default=None)
 
 
 def _timing_text(period: _ViolationPeriod, cause: Bar | None) -> str:
     if cause is None:
         return "no fault was injected and no election seen"
-    gap_s = cause.start - period.last
+    gap_s = cause.start - period.end
     return f"the last {abs(gap_s):.2f} s {'before' if gap_s >= 0 else 'after'} the {cause.label} of {host(cause.lane)}"

@@ -11,6 +11,7 @@ CHECK = "durability"
 
 
 def durability_finding(v: Verification) -> Finding:
+    """Return the finding for the verification result ``v``."""
     nodes = f" from {v.nodes_read} of {v.nodes} node{'s' * (v.nodes != 1)}" * bool(v.nodes)
     rejected = f", {v.refused:,} rejected" * (v.refused > 0 and v.checked > v.acknowledged)
     keys = " keys" * (v.conclusive and 1 < v.checked < v.acknowledged)  # overwrites share a key
@@ -38,10 +39,10 @@ def durability_finding(v: Verification) -> Finding:
     return replace(finding, metrics={name: getattr(v, name) for name in names})
 
 
-def violations_text(v: Verification) -> str:
+def violations_text(result: Verification) -> str:
     found = [
-        (v.lost, "acknowledged write", " lost"),
-        (v.diverged, "acknowledged write", " different on a node for good"),
+        (result.lost, "acknowledged write", " lost"),
+        (result.diverged, "acknowledged write", " different on a node for good"),
     ]
-    found += [(v.phantom, "refused write", " present")]
+    found += [(result.phantom, "refused write", " present")]
     return ", ".join(f"{count:,} {what}{'s' * (count != 1)}{how}" for count, what, how in found if count)

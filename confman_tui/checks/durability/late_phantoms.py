@@ -29,7 +29,6 @@ class LatePhantomResult:
     total: int = 0
     read: int = 0
     found: dict[str, list[BrokenKey]] = field(default_factory=dict)
-    """The late phantoms of each run."""
 
 
 class RefusedWrites:
@@ -88,14 +87,16 @@ class RefusedWrites:
             self.unread = 0
 
     async def _read_slice(
-        self, reader: NodeReader, work: Slice, configured: Sequence[str], reading: LatePhantomResult
+        self, reader: NodeReader, key_slice: Slice, all_nodes: Sequence[str], result: LatePhantomResult
     ) -> None:
-        await asyncio.gather(*(reader.read(work, node, work.expectations) for node in reader.nodes))
-        async for key, expected in cooperatively(work.expectations.items()):
-            states = {node: expected.classify(digest) for node, digest in work.digests_of(key, work.seen).items()}
-            name = f"{work.namespace}/{key}"
+        await asyncio.gather(*(reader.read(key_slice, node, key_slice.expectations) for node in reader.nodes))
+        async for key, expected in cooperatively(key_slice.expectations.items()):
+            states = {
+                node: expected.classify(digest) for node, digest in key_slice.digests_of(key, key_slice.seen).items()
+            }
+            name = f"{key_slice.namespace}/{key}"
             if KeyState.PHANTOM in states.values() and name not in self._known_phantoms:
                 self._known_phantoms.add(name)
-                broken = broken_key(work.namespace, key, Breach.LATE_PHANTOM, configured, states)
-                reading.found.setdefault(expected.write.node, []).append(broken)
-            reading.read += bool(states) and all(node in states for node in reader.nodes)
+                broken = broken_key(key_slice.namespace, key, Breach.LATE_PHANTOM, all_nodes, states)
+                result.found.setdefault(expected.write.node, []).append(broken)
+            result.read += bool(states) and all(node in states for node in reader.nodes)

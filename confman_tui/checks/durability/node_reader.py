@@ -1,7 +1,5 @@
-"""Reads the digests of written keys from the nodes, by listing or key by key, whichever is cheaper.
-
-A node that stays unreadable is dropped, and a stop ends all reading soon.
-"""
+"""Reads the digests of written keys from the nodes, by listing or key by key, whichever is cheaper. A node that stays
+unreadable is dropped, and the stop event ends all reading promptly."""
 
 from __future__ import annotations
 
@@ -70,30 +68,32 @@ class NodeReader:
         with suppress(StoppedError):
             await unless_stopped(asyncio.gather(*reads), self._stop)
 
-    async def read(self, work: Slice, node: str, keys: Collection[str]) -> None:
-        """Read the keys from one node into ``work.seen``; incomplete if the node is dropped or reading is stopped."""
-        entries, seen = work.entries, work.seen.setdefault(node, {})
+    async def read(self, key_slice: Slice, node: str, keys: Collection[str]) -> None:
+        """Read the keys' digests from a node into ``key_slice``; incomplete if stopped or if the node is dropped."""
+        entries, seen = key_slice.entries, key_slice.seen.setdefault(node, {})
         bulk = entries * self._payload <= MAX_LISTING_BYTES and self._payload < BLOB_BYTES
         bulk = bulk and not getattr(self._client, "key_by_key", False)
         try:
             if bulk and len(keys) * LISTED_ENTRIES_PER_READ >= entries:
-                absent = await self._with_retries(node, lambda: self._read_listing(work, node, keys, seen))
+                absent = await self._with_retries(node, lambda: self._read_listing(key_slice, node, keys, seen))
                 seen.update(dict.fromkeys(absent, NO_VALUE))
                 return
             left = iter(keys)
-            await asyncio.gather(*(self._read_key_by_key(work, node, left, seen) for _ in range(CONCURRENCY)))
+            await asyncio.gather(*(self._read_key_by_key(key_slice, node, left, seen) for _ in range(CONCURRENCY)))
         except _ReadAbortedError:
             return
 
-    async def _read_listing(self, work: Slice, node: str, keys: Collection[str], seen: dict[str, int]) -> set[str]:
+    async def _read_listing(
+        self, key_slice: Slice, node: str, keys: Collection[str], digests: dict[str, int]
+    ) -> set[str]:
         """Record the digests of the keys in a node's listing, and return the missing keys. Ends early after a stop."""
         absent, found = set(keys), 0
-        async with aclosing(self._client.each_entry(node, work.namespace)) as entries:
+        async with aclosing(self._client.each_entry(node, key_slice.namespace)) as entries:
             async for entry in entries:
                 if entry.key not in absent:
                     continue
                 absent.discard(entry.key)
-                seen[entry.key] = value_digest(entry.value)
+                digests[entry.key] = value_digest(entry.value)
                 found += 1
                 if found % KEYS_PER_PROGRESS_REPORT == 0:
                     if self._stop.is_set():
@@ -102,15 +102,15 @@ class NodeReader:
                         self.on_found(found)
         return absent
 
-    async def _read_key_by_key(self, work: Slice, node: str, left: Iterator[str], seen: dict[str, int]) -> None:
-        for key in left:
+    async def _read_key_by_key(self, key_slice: Slice, node: str, keys: Iterator[str], digests: dict[str, int]) -> None:
+        for key in keys:
             async with self._request_slots:
                 entry = await self._with_retries(
-                    node, partial(self._client.get_entry, node, work.namespace, key, self._payload)
+                    node, partial(self._client.get_entry, node, key_slice.namespace, key, self._payload)
                 )
-            seen[key] = NO_VALUE if entry is None else value_digest(entry.value)
-            if len(seen) % KEYS_PER_PROGRESS_REPORT == 0 and self.nodes and node == self.nodes[0]:
-                self.on_found(len(seen))
+            digests[key] = NO_VALUE if entry is None else value_digest(entry.value)
+            if len(digests) % KEYS_PER_PROGRESS_REPORT == 0 and self.nodes and node == self.nodes[0]:
+                self.on_found(len(digests))
 
     async def _with_retries(self, node: str, read: Callable[[], Awaitable[_T]]) -> _T:
         for attempt in range(_ATTEMPTS):
@@ -127,6 +127,6 @@ class NodeReader:
         raise _ReadAbortedError
 
     async def pause(self, seconds: float) -> None:
-        """Wait, but no longer than until a stop."""
+        """Sleep for ``seconds``, or until the stop event is set."""
         with suppress(TimeoutError):
             await asyncio.wait_for(self._stop.wait(), seconds)

@@ -26,6 +26,7 @@ class ReplicaReader:
     def __init__(self, client: ClusterClient) -> None:
         self._client = client
         self.key_by_key = client.key_by_key
+        """Whether keys must be read one at a time instead of by listing."""
         self._local: set[str] = set()
 
     async def catch_up(self, nodes: Sequence[str], wait_s: float, stop: asyncio.Event) -> tuple[UnreadNode, ...]:
@@ -40,23 +41,23 @@ class ReplicaReader:
             )
         return tuple(UnreadNode(node, why) for node, why in behind.items())
 
-    async def _poll_until_caught_up(self, system: ForwardsReads, behind: dict[str, str]) -> None:
+    async def _poll_until_caught_up(self, system: ForwardsReads, lag_reasons: dict[str, str]) -> None:
         committed = 0
-        while behind:
-            reports = await asyncio.gather(*(self._progress(system, node) for node in behind))
-            known = {node: report for node, report in zip(behind, reports, strict=True) if report is not None}
+        while lag_reasons:
+            reports = await asyncio.gather(*(self._request_raft_indexes(system, node) for node in lag_reasons))
+            known = {node: report for node, report in zip(lag_reasons, reports, strict=True) if report is not None}
             committed = committed or max((report.commit_index or 0 for report in known.values()), default=0)
             for node, report in known.items():
                 if report.applied_index is None:  # a client agent has no data, and is read through the leader
-                    del behind[node]
+                    del lag_reasons[node]
                 elif report.applied_index >= committed:
-                    del behind[node]
+                    del lag_reasons[node]
                     self._local.add(node)
                 else:
-                    behind[node] = f"{committed - report.applied_index:,} log entries behind"
-            await asyncio.sleep(_POLL_S if behind else 0)
+                    lag_reasons[node] = f"{committed - report.applied_index:,} log entries behind"
+            await asyncio.sleep(_POLL_S if lag_reasons else 0)
 
-    async def _progress(self, system: ForwardsReads, node: str) -> Vitals | None:
+    async def _request_raft_indexes(self, system: ForwardsReads, node: str) -> Vitals | None:
         try:
             return system.progress(
                 (await self._client.invoke(node, system.progress_request, bounds.MAX_BUFFERED_BYTES)).body

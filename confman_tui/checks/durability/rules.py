@@ -7,10 +7,10 @@ nodes that have an acknowledged write's value, and b the caught-up nodes that ha
 The write is *lost* if b >= m: a majority can elect a leader without it, whatever the unread nodes have. It has
 *diverged* if 0 < b < m: a node in step with the leader lacks it, so the difference is permanent, and the unread nodes
 may lack it too. With b = 0, it is *not caught up* if lagging nodes lack it, which may still get it; otherwise it is
-*kept* if g >= m, and *unproven* if g < m.
+*durable* if g >= m, and *unproven* if g < m.
 
-So lost, diverged and phantom writes count however few nodes were read, while *kept* needs a majority. On a lagging node
-a missing write proves nothing, but a present write does.
+So lost, diverged and phantom writes count however few nodes were read, while *durable* needs a majority. On a lagging
+node a missing write proves nothing, but a present write does.
 """
 
 from __future__ import annotations
@@ -103,7 +103,7 @@ class WriteFate(Enum):
 
 
 def write_fate(nodes: int, node_states: Mapping[str, KeyState], behind: Collection[str] = ()) -> WriteFate:
-    """Classify an acknowledged write by its state on the nodes that were read; ``nodes`` are configured in all."""
+    """Classify an acknowledged write by its state on the nodes that were read, of ``nodes`` configured nodes."""
     good = list(node_states.values()).count(KeyState.GOOD)
     if good == len(node_states):  # the usual case, which must be fast for a million keys
         return WriteFate.KEPT if good >= quorum_of(nodes) else WriteFate.UNPROVEN

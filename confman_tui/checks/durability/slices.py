@@ -1,7 +1,5 @@
-"""Divides the recorded writes into slices of a namespace for verification, with the requirements of each key.
-
-Logs have millions of writes, so this yields to the event loop now and then.
-"""
+"""Divides the recorded writes into slices of a namespace for verification, with the requirements of each key. Logs have
+millions of writes, so this yields to the event loop now and then."""
 
 from __future__ import annotations
 
@@ -41,7 +39,7 @@ class Slice:
 
     namespace: str
     entries: int
-    """Estimated number of keys in the whole namespace."""
+    """An estimate for the whole namespace, not only this slice."""
     expectations: dict[str, KeyExpectation] = field(default_factory=dict)
     seen: dict[str, dict[str, int]] = field(default_factory=dict)
     """The latest digests, by node and key."""

@@ -26,7 +26,7 @@ from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 REREAD_S = 5.0
-"""A difference is permanent if the node has been in step with the cluster for this long."""
+"""A wrong value counts as permanent once its node has been caught up for this long."""
 
 
 class CatchUpStatus(Protocol):
@@ -97,9 +97,9 @@ async def verify(
     )
     run.counts.violations = violations or Violations()
     chosen = sample_writes(log, sample) if mode == "sample" else None
-    run.total = sum(len(some) for some in chosen.values()) if chosen is not None else log.count()
+    run.total_writes = sum(len(some) for some in chosen.values()) if chosen is not None else log.count()
     await run.check_all(log, chosen, entries_before // max(1, len(log.namespaces)))
-    await run.settle()
+    await run.recheck_mismatches()
     if phantoms is not None:
         phantoms |= run.counts.phantoms
     return replace(run.result(counts, clock() - begun), by_probe=by_probe)
@@ -111,10 +111,10 @@ class _ReadBack:
     def __init__(
         self,
         reader: NodeReader,
-        without: tuple[UnreadNode, ...],
+        skipped_nodes: tuple[UnreadNode, ...],
         catch_up_status: CatchUpStatus,
         reread_s: float,
-        wait_s: float,
+        catch_up_wait_s: float,
         progress: Progress,
         log: OperationLog,
         clock: Clock,
@@ -122,13 +122,13 @@ class _ReadBack:
         self._log, self._clock = log, clock
         self._log_capacity = MAX_SAVED_OPERATIONS - len(log)
         """How many more read-back results fit in the saved history. One extra is logged to mark the truncation."""
-        self.counts = VerificationCounts((*reader.nodes, *(one.node for one in without)))
-        self.total = 0
+        self.counts = VerificationCounts((*reader.nodes, *(one.node for one in skipped_nodes)))
+        self.total_writes = 0
         self._reader = reader
-        self._skipped_nodes = without
+        self._skipped_nodes = skipped_nodes
         self._catch_up_status = catch_up_status
         self._reread_s = reread_s
-        self._wait_s = wait_s
+        self._wait_s = catch_up_wait_s
         self._progress = progress
         self._mismatched: dict[str, Slice] = {}
         """By namespace, the keys that were missing or wrong on a node and will be read again."""
@@ -143,78 +143,75 @@ class _ReadBack:
     def _keys_read(self) -> int:
         return self.counts.checked + len(self._first_wrong_nodes)
 
-    async def check_all(self, log: OperationLog, chosen: Mapping[str, Collection[int]] | None, others: int) -> None:
+    async def check_all(
+        self, log: OperationLog, sampled_positions: Mapping[str, Collection[int]] | None, unlogged_keys: int
+    ) -> None:
         for namespace in log.namespaces:
             if self._reader.aborted:
                 return
-            positions = None if chosen is None else chosen.get(namespace, ())
-            async with aclosing(slices_of(log, namespace, positions, others)) as works:
-                async for work in works:
-                    await self.check(work)
-                    del work  # or two slices would be in memory while the next one is built
+            positions = None if sampled_positions is None else sampled_positions.get(namespace, ())
+            async with aclosing(slices_of(log, namespace, positions, unlogged_keys)) as slices:
+                async for key_slice in slices:
+                    await self.check(key_slice)
+                    del key_slice  # or two slices would be in memory while the next one is built
                     if self._reader.aborted:
                         return
 
-    async def check(self, work: Slice) -> None:
-        """Read one slice from all nodes and count the correct keys; the rest wait for `settle`."""
+    async def check(self, key_slice: Slice) -> None:
+        """Read one slice from all nodes and count the correct keys; the rest wait for `recheck_mismatches`."""
         reader = self._reader
-        await reader.gather(reader.read(work, node, work.expectations) for node in reader.nodes)
-        async for key, expected in cooperatively(work.expectations.items()):
-            observed = work.digests_of(key, reader.nodes)
+        await reader.gather(reader.read(key_slice, node, key_slice.expectations) for node in reader.nodes)
+        async for key, expected in cooperatively(key_slice.expectations.items()):
+            observed = key_slice.digests_of(key, reader.nodes)
             # After a stop within a slice, keys that were not read from all nodes are not checked.
             if not observed or len(observed) != len(reader.nodes):
                 continue
             if wrong := [node for node, digest in observed.items() if expected.violated_by(digest)]:
-                again = self._mismatched.setdefault(work.namespace, Slice(work.namespace, work.entries))
-                again.expectations[key], self._first_wrong_nodes[work.namespace, key] = expected, wrong
+                again = self._mismatched.setdefault(key_slice.namespace, Slice(key_slice.namespace, key_slice.entries))
+                again.expectations[key], self._first_wrong_nodes[key_slice.namespace, key] = expected, wrong
                 for node, digest in observed.items():
                     again.seen.setdefault(node, {})[key] = digest
             else:
-                self._count(work, key, observed)
+                self._count_key(key_slice, key, observed)
         self._report_progress(self._keys_read)
         if len(self._first_wrong_nodes) >= MAX_SLICE_KEYS:
-            await self.settle()
+            await self.recheck_mismatches()
 
-    async def settle(self) -> None:
-        """Read all mismatched keys again and count them. Doing them together means waiting only once for a slow
-        node."""
-        mismatched, firsts, self._mismatched, self._first_wrong_nodes = (
-            self._mismatched,
-            self._first_wrong_nodes,
-            {},
-            {},
-        )
+    async def recheck_mismatches(self) -> None:
+        """Reread and count all mismatched keys together, so that a slow node is waited for only once."""
+        mismatched, firsts = self._mismatched, self._first_wrong_nodes
+        self._mismatched, self._first_wrong_nodes = {}, {}
         late = await self._reread_until_settled(mismatched.values())
         async for (namespace, key), first in cooperatively(firsts.items()):
-            work = mismatched[namespace]
-            expected, observed = work.expectations[key], work.digests_of(key, self._reader.nodes)
+            part = mismatched[namespace]
+            expected, observed = part.expectations[key], part.digests_of(key, self._reader.nodes)
             wrong = [node for node, digest in observed.items() if expected.violated_by(digest)]
             if not observed or (wrong and late is None):
                 continue
             behind = late or {}
             self._lagging.update({node: behind[node] for node in wrong if node in behind})
             healed = not wrong and any(node in observed for node in first)
-            self._count(work, key, observed, behind, healed=healed)
+            self._count_key(part, key, observed, behind, healed=healed)
         self._report_progress(self._keys_read)
 
-    def _count(
-        self, work: Slice, key: str, digests: Mapping[str, int], behind: Collection[str] = (), *, healed: bool = False
+    def _count_key(
+        self, batch: Slice, key: str, digests: Mapping[str, int], behind: Collection[str] = (), *, healed: bool = False
     ) -> None:
-        expected = work.expectations[key]
+        """Log and count a key. ``behind`` are the lagging nodes; ``healed``: the key was correct only when reread."""
+        expected = batch.expectations[key]
         if self.counts.checked <= self._log_capacity:
-            self._log.extend(read_back_operations(work.namespace, key, digests, behind, healed, self._clock()))
+            self._log.extend(read_back_operations(batch.namespace, key, digests, behind, healed, self._clock()))
         observed = {node: expected.classify(digest) for node, digest in digests.items()}
-        self.counts.count(work.namespace, key, expected, observed, behind, healed=healed)
+        self.counts.count(batch.namespace, key, expected, observed, behind, healed=healed)
 
     async def _reread_until_settled(self, mismatched: Collection[Slice]) -> dict[str, str] | None:
-        """Reread with back-off while a difference may still heal. Return each lagging node's reason, or None after a
-        stop."""
+        """Reread with back-off while a mismatch may resolve. Return each lagging node's reason; None if aborted."""
         loop, reader, pauses = asyncio.get_running_loop(), self._reader, iter(RETRY_DELAYS_S)
         until = loop.time() + self._reread_s + self._wait_s
         since: dict[str, float] = {}
         diverged = set[str]()
         while not reader.aborted:
-            wrong = {node for node in reader.nodes if any(work.wrong_keys(node) for work in mismatched)}
+            wrong = {node for node in reader.nodes if any(part.wrong_keys(node) for part in mismatched)}
             at, late, left = loop.time(), dict[str, str](), dict[str, float]()
             for node in wrong - diverged:
                 if why := self._catch_up_status.why_behind(node):
@@ -230,14 +227,14 @@ class _ReadBack:
             if not left:
                 return late
             await reader.pause(min(next(pauses, RETRY_DELAYS_S[-1]), *left.values()))
-            for work in mismatched:
-                await reader.gather(reader.read(work, node, keys) for node in left if (keys := work.wrong_keys(node)))
+            for part in mismatched:
+                await reader.gather(reader.read(part, node, keys) for node in left if (keys := part.wrong_keys(node)))
         return None
 
     def _report_progress(self, done: int) -> None:
         """Report progress that never decreases, although a key read from one node may still wait for the others."""
-        self._reported_progress = max(self._reported_progress, min(done, self.total))
-        self._progress(self._reported_progress, self.total)
+        self._reported_progress = max(self._reported_progress, min(done, self.total_writes))
+        self._progress(self._reported_progress, self.total_writes)
 
     # -- results
 
@@ -252,33 +249,34 @@ class _ReadBack:
         )
 
     def result(self, outcomes: tuple[int, int, int], seconds: float) -> Verification:
+        """Build the result from the counts of acknowledged, refused and indeterminate writes, and the duration."""
         counts, nodes = self.counts, len(self.counts.configured)
         read = nodes - len(self.excluded_nodes) if counts.checked else 0
         found = Verification(
             seconds=seconds, without=self.excluded_nodes, unread=self._unread_count, nodes_read=read, nodes=nodes
         )
         found = counts.apply_to(found, outcomes)
-        return replace(found, note="; ".join(self._notes(found)))
+        return replace(found, note="; ".join(self._result_notes(found)))
 
     @property
     def _unread_count(self) -> int:
-        return max(0, self.total - self.counts.checked) if self._reader.aborted else 0
+        return max(0, self.total_writes - self.counts.checked) if self._reader.aborted else 0
 
-    def _notes(self, found: Verification) -> list[str]:
+    def _result_notes(self, result: Verification) -> list[str]:
         notes, reader = list[str](), self._reader
         names = short_names(self.counts.configured)
-        if not found.acknowledged:
+        if not result.acknowledged:
             notes.append("nothing to check: no write was acknowledged")
         if reader.nodes and self._unread_count:
-            notes.append(f"stopped after {found.checked:,} of {self.total:,} writes")
-        left_out = [f"{names[one.node]} ({one.why})" for one in found.without if one.node not in reader.unreadable]
+            notes.append(f"stopped after {result.checked:,} of {self.total_writes:,} writes")
+        left_out = [f"{names[one.node]} ({one.why})" for one in result.without if one.node not in reader.unreadable]
         if left_out:
-            notes.append(f"{'checked without' if found.checked else 'not read:'} {' and '.join(left_out)}")
-        if found.not_caught_up:
-            notes.append(f"{found.not_caught_up:,} acknowledged writes differ there and had not caught up")
+            notes.append(f"{'checked without' if result.checked else 'not read:'} {' and '.join(left_out)}")
+        if result.not_caught_up:
+            notes.append(f"{result.not_caught_up:,} acknowledged writes differ there and had not caught up")
         notes += [f"{node} could not be read: {why}" for node, why in reader.unreadable.items()]
         if not reader.nodes:
-            notes.append(f"no node was left to read from after {found.checked:,} of {self.total:,} writes")
-        elif found.checked and not found.majority_read:
-            notes.append(f"{found.nodes_read} of {found.nodes} nodes were read, which is not a majority")
+            notes.append(f"no node was left to read from after {result.checked:,} of {self.total_writes:,} writes")
+        elif result.checked and not result.majority_read:
+            notes.append(f"{result.nodes_read} of {result.nodes} nodes were read, which is not a majority")
         return notes

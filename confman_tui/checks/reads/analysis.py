@@ -146,12 +146,13 @@ def analyse_reads(
 def _build_verdict(
     writes: Sequence[Operation],
     reads: Sequence[Operation],
-    broken: Sequence[StaleRead],
+    violations: Sequence[StaleRead],
     verdicts: Sequence[bool | None],
     few: int,
     min_reads: int,
 ) -> ReadsVerdict:
-    stale = [one for one in broken if ReadGuarantee.FRESH in one.broke]
+    """Build the result. ``verdicts``: whether each register is linearizable. ``few``: registers with too few reads."""
+    stale = [one for one in violations if ReadGuarantee.FRESH in one.broke]
     oldest = max(stale, key=lambda one: one.age_s or 0.0, default=None)
     by_node: dict[str, int] = defaultdict(int)
     for one in stale:
@@ -175,17 +176,17 @@ def _build_verdict(
         stale_unready=sum(not one.ready for one in stale),
         oldest_s=oldest.age_s if oldest is not None else None,
         oldest_uncertainty_s=oldest.uncertainty_s if oldest is not None else 0.0,
-        read_your_writes_broken=_count_violations(broken, ReadGuarantee.READ_YOUR_WRITES),
-        monotonic_broken=_count_violations(broken, ReadGuarantee.MONOTONIC),
-        wrong=_count_violations(broken, ReadGuarantee.WRITTEN),
-        broken=tuple(broken[:MAX_LISTED_READS]),
+        read_your_writes_broken=_count_violations(violations, ReadGuarantee.READ_YOUR_WRITES),
+        monotonic_broken=_count_violations(violations, ReadGuarantee.MONOTONIC),
+        wrong=_count_violations(violations, ReadGuarantee.WRITTEN),
+        broken=tuple(violations[:MAX_LISTED_READS]),
         enough=bool(verdicts) and not few,
         note="; ".join(notes),
     )
 
 
-def _count_violations(broken: Iterable[StaleRead], promise: ReadGuarantee) -> int:
-    return sum(promise in one.broke for one in broken)
+def _count_violations(violations: Iterable[StaleRead], guarantee: ReadGuarantee) -> int:
+    return sum(guarantee in one.broke for one in violations)
 
 
 class Register:
@@ -208,8 +209,7 @@ class Register:
             self._acknowledged.append(write)
 
     def check_read(self, read: Operation, faults: Sequence[Fault]) -> StaleRead | None:
-        """Return the read's violations, or None. Pass reads in order, each after the writes that ended before it
-        began."""
+        """Return the read's violations, or None. Pass reads in order, each after the writes that preceded it."""
         client, overwriting, seen = reader_name(read), None, 0
         broke = [ReadGuarantee.WRITTEN]
         if self._value_is_possible(read):

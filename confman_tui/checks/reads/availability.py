@@ -15,10 +15,11 @@ from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.history.operation import Operation
 
 Period = tuple[float, float]
+"""A start time and an end time."""
 
 
 class Basis(StrEnum):
-    """The evidence for how a node served reads."""
+    """Which observations a `NodeAvailability` is based on."""
 
     READS = "reads and polls"
     POLLS = "polls"
@@ -47,12 +48,12 @@ class _FailureTracker:
     """Whether any failure of the current period was an error rather than a timeout."""
     periods: list[Period] = field(default_factory=list)
 
-    def failed(self, sent: float, *, refused: bool) -> None:
+    def record_failure(self, sent_at: float, *, refused: bool) -> None:
         if self.failing_since is None:
-            self.failing_since, self.refused = sent, False
+            self.failing_since, self.refused = sent_at, False
         self.refused = self.refused or refused
 
-    def served(self, responded_at: float, read_timeout_s: float) -> None:
+    def record_success(self, responded_at: float, read_timeout_s: float) -> None:
         self.periods.extend(self._current_period(responded_at, read_timeout_s))
         self.failing_since = None
 
@@ -75,16 +76,16 @@ class ReadAvailability:
 
     def record_poll(self, poll: Poll) -> None:
         if poll.kind is PollKind.ANSWER:
-            self._polls[poll.node].served(poll.answered, self._read_timeout_s)
+            self._polls[poll.node].record_success(poll.answered, self._read_timeout_s)
         else:
-            self._polls[poll.node].failed(poll.sent, refused=poll.kind is not PollKind.TIMEOUT)
+            self._polls[poll.node].record_failure(poll.sent, refused=poll.kind is not PollKind.TIMEOUT)
 
     def record_read(self, read: Operation) -> None:
         reader = self._readers[read.node][read.client]
         if not read.ok:
-            reader.failed(read.start, refused=True)
+            reader.record_failure(read.start, refused=True)
         else:
-            reader.served(read.end, 0.0)
+            reader.record_success(read.end, 0.0)
 
     def between(self, start: float, end: float, basis: Basis) -> tuple[NodeAvailability, ...]:
         """Return each node's availability in a period. Pass `Basis.READS` only if all nodes were read throughout."""
@@ -116,8 +117,8 @@ def _merge_and_clip(periods: Iterable[Period], start: float, end: float) -> list
     return joined
 
 
-def _intersection(some: Iterable[Period], others: Sequence[Period]) -> list[Period]:
-    pairs = ((max(a, c), min(b, d)) for a, b in some for c, d in others)
+def _intersection(first: Iterable[Period], second: Sequence[Period]) -> list[Period]:
+    pairs = ((max(a, c), min(b, d)) for a, b in first for c, d in second)
     return [(since, until) for since, until in pairs if since < until]
 
 

@@ -1,4 +1,4 @@
-"""Evidence for a linearizability violation: the few operations around the one that no order explains."""
+"""Evidence for a linearizability violation: the operation that no valid order explains, and those around it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The reads check, and the text for a single stale read."""
+"""Checks the register reads of a run for staleness and linearizability, and formats stale reads as text."""
 
 from __future__ import annotations
 
@@ -58,29 +58,29 @@ def check_reads(
     )
 
 
-def reads_finding(v: ReadsVerdict, *, strict: bool = False) -> Finding:
+def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
     """Return the finding. A violation is a warning in the verdict, and a failure only if ``strict``."""
-    parts = [f"{v.stale:,} of {v.reads:,} reads stale"]
-    if v.stale:
-        nodes = short_names(tuple(v.stale_by_node))
-        about = [f"up to {format_age(v.oldest_s, v.oldest_uncertainty_s)} old"] * bool(v.oldest_s)
-        about += [f"{count:,} from {nodes[node]}" for node, count in v.stale_by_node.items()]
-        about += [f"{v.stale_unready:,} before the node was ready"] * bool(v.stale_unready)
+    parts = [f"{verdict.stale:,} of {verdict.reads:,} reads stale"]
+    if verdict.stale:
+        nodes = short_names(tuple(verdict.stale_by_node))
+        about = [f"up to {format_age(verdict.oldest_s, verdict.oldest_uncertainty_s)} old"] * bool(verdict.oldest_s)
+        about += [f"{count:,} from {nodes[node]}" for node, count in verdict.stale_by_node.items()]
+        about += [f"{verdict.stale_unready:,} before the node was ready"] * bool(verdict.stale_unready)
         parts[-1] += f" ({', '.join(about)})"
-    violations = {"read-your-writes": v.read_your_writes_broken, "monotonic-read": v.monotonic_broken}
+    violations = {"read-your-writes": verdict.read_your_writes_broken, "monotonic-read": verdict.monotonic_broken}
     parts += [f"{count:,} {what} violation{'s' * (count != 1)}" for what, count in violations.items() if count]
-    parts += [f"{v.wrong:,} returned a value that was never written"] * bool(v.wrong)
-    parts += [f"{v.refused:,} reads failed"] * bool(v.refused)
-    order = "not linearizable" if v.unexplained else "linearizable" if v.conclusive else "undecided"
-    summary = f"{order}, {', '.join(parts)}" + f"; {v.note}" * bool(v.note)
-    violated = v.unexplained or v.stale > 0
-    summary += f"; {v.promise}" * (violated and bool(v.promise))
-    finding = Finding(CHECK, FindingStatus.WARNING, summary, metrics={"reads": v.reads, "stale": v.stale})
-    if v.unexplained and strict:
+    parts += [f"{verdict.wrong:,} returned a value that was never written"] * bool(verdict.wrong)
+    parts += [f"{verdict.refused:,} reads failed"] * bool(verdict.refused)
+    order = "not linearizable" if verdict.unexplained else "linearizable" if verdict.conclusive else "undecided"
+    summary = f"{order}, {', '.join(parts)}" + f"; {verdict.note}" * bool(verdict.note)
+    violated = verdict.unexplained or verdict.stale > 0
+    summary += f"; {verdict.promise}" * (violated and bool(verdict.promise))
+    finding = Finding(CHECK, FindingStatus.WARNING, summary, metrics={"reads": verdict.reads, "stale": verdict.stale})
+    if verdict.unexplained and strict:
         return replace(finding, status=FindingStatus.FAILED, exit_code=EXIT_NOT_LINEARIZABLE, brief="reads unexplained")
-    if violated and v.promise:  # runs saved up to 0.3.0 have none, and keep their verdict
-        return replace(finding, brief="stale reads" if v.stale else "reads unexplained")
-    if v.conclusive and not v.unexplained:
+    if violated and verdict.promise:  # runs saved up to 0.3.0 have none, and keep their verdict
+        return replace(finding, brief="stale reads" if verdict.stale else "reads unexplained")
+    if verdict.conclusive and not verdict.unexplained:
         return replace(finding, status=FindingStatus.PASSED)
     return replace(finding, brief="reads undecided" * strict)
 

@@ -1,2 +1,1 @@
-"""Child processes that run a module of this package: `start` (parent side), `inside` (child side), `pipes`
-(messages)."""
+"""Child processes that run our modules: `start` (parent side), `inside` (child side), `pipes` (messages)."""

@@ -6,7 +6,7 @@ also ends a paused child, but is lost if the program dies before the child has r
 
 Each child gets its own process group, so that ^C in the terminal does not reach it, but by default not its own session:
 Linux divides the CPU among sessions first (autogroup, see sched(7)), and niceness only matters within one. Against load
-in another session, a drawing process with a niceness of 10 would get as much CPU as one without.
+in another session, a process with a niceness of 10 would get as much CPU as one without.
 """
 
 from __future__ import annotations
@@ -31,8 +31,7 @@ from confman_tui.core.local_limits import LocalLimit
 from confman_tui.core.secret_variables import SECRET_VARIABLES
 
 EXCLUDED_ENV_PREFIXES = ("CONFMAN", "LOCUST_")
-"""Children do not inherit these variables: CONFMAN… includes the API key, and LOCUST_… would change a worker's
-behaviour."""
+"""Variables that children don't inherit: CONFMAN… includes the API key, and LOCUST_… would reconfigure a worker."""
 KILL_TIMEOUT_S = 5.0
 """How long to wait for a killed process to exit. It takes longer only if the system hangs."""
 _EXIT_CODE_WAIT_S = 0.2
@@ -139,14 +138,14 @@ class _StartingThread:
 
     def __init__(self) -> None:
         self._requests: SimpleQueue[tuple[Callable[[], ChildProcess], Future[ChildProcess]]] = SimpleQueue()
-        threading.Thread(target=self._work, name="child-starter", daemon=True).start()
+        threading.Thread(target=self._serve_start_requests, name="child-starter", daemon=True).start()
 
-    def start(self, make: Callable[[], ChildProcess]) -> ChildProcess:
+    def start(self, spawn: Callable[[], ChildProcess]) -> ChildProcess:
         future: Future[ChildProcess] = Future()
-        self._requests.put((make, future))
+        self._requests.put((spawn, future))
         return future.result()
 
-    def _work(self) -> None:
+    def _serve_start_requests(self) -> None:
         while True:
             make, future = self._requests.get()
             try:

@@ -15,6 +15,9 @@ _option = partial(setting, "checks")
 
 @dataclass(frozen=True, kw_only=True)
 class CheckOptions:
+    """``strict`` fails a run whose bottleneck was the load generator. ``check_reads`` turns on the stale-read check,
+    which reads and writes dedicated keys ``register_reads`` and ``register_writes`` times per second."""
+
     thresholds: tuple[str, ...] = _option(
         "--threshold EXPR",
         LOAD_OR_WATCH,
@@ -45,7 +48,7 @@ class CheckOptions:
         values.seconds(0.0, 3600.0, "0 to 1 h", zero=True),
         "0s",
     )
-    """The wait for rejected writes to be applied late, in seconds. It may delay the program's exit this long."""
+    """Seconds to wait before checking that no rejected write was applied late. This may delay the program's exit."""
     check_reads: str | None = _option(
         "--check-reads [off|on|strict]",
         LOAD_COMMANDS,

@@ -45,6 +45,9 @@ def _parse_system_option(text: str) -> tuple[str, str]:
 
 @dataclass(frozen=True, kw_only=True)
 class ClusterOptions:
+    """``wait_s`` is how long to wait for the cluster at the start. ``poll_s`` is the health polling interval, and
+    ``poll_alert_s`` the shorter interval used during incidents."""
+
     host: str = _option("--host URL", NEEDS_CLUSTER, "first endpoint to contact", values.urls, "http://127.0.0.1:6100")
     """The first endpoint, not yet normalised (`confman_tui.clients.addresses`)."""
     nodes: str | None = _option(
@@ -200,8 +203,7 @@ class ClusterOptions:
         values.probe(0.01, 10.0, "auto, off (or 0), or 10 ms to 10 s"),
         "auto",
     )
-    """Seconds without a write after which a small write is sent to measure write downtime; 0: never; None:
-    automatic."""
+    """Seconds without a write before a probe write is sent to measure write downtime; 0: never; None: automatic."""
     no_metrics: bool = _option(
         "--no-metrics",
         POLLING_COMMANDS,

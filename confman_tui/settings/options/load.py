@@ -36,8 +36,7 @@ class RunOptions:
         many=True,
         listed=True,
     )
-    """The names of the scenarios to run, unique and in order. For the ``runs`` command they filter saved runs, and may
-    be empty."""
+    """The scenarios to run, unique and in order. For the ``runs`` command, an optional filter of saved runs."""
     workload: str | None = _option(
         "--workload FILE",
         BENCH_OR_DRILL | {CAPACITY},
@@ -92,6 +91,7 @@ class RunOptions:
         values.choice(tuple(Reads)),
         "all",
     )
+    """Which nodes receive reads: a value of `Reads`."""
     writes: str | None = _option(
         "--writes WHERE",
         LOAD_COMMANDS,

@@ -34,8 +34,7 @@ _SETTING_BY_VARIABLE = {
         "CONSUL_HTTP_TOKEN_FILE": "api-key",
     },
 }
-"""For each system, the setting that each environment variable sets. Of two variables for one setting, the later
-wins."""
+"""By system, the setting that each environment variable sets. Of two variables for one setting, the later wins."""
 _UNSUPPORTED = {
     "etcd": {
         "ETCDCTL_DISCOVERY_SRV": "list the endpoints in ETCDCTL_ENDPOINTS",
@@ -110,10 +109,10 @@ def _with_scheme(addresses: str, system: str, *, tls: bool) -> str:
     return ",".join(part if "://" in part or not part else scheme + part for part in bare)
 
 
-def _choose_system(environ: Mapping[str, str], named: str) -> str:
-    if named in SYSTEMS and named not in _SETTING_BY_VARIABLE:
-        raise UsageError(f"--from-env reads the variables of etcdctl or consul, so it does not go with {named}")
-    candidates = [named] if named in _SETTING_BY_VARIABLE else list(_SETTING_BY_VARIABLE)
+def _choose_system(environ: Mapping[str, str], requested: str) -> str:
+    if requested in SYSTEMS and requested not in _SETTING_BY_VARIABLE:
+        raise UsageError(f"--from-env reads the variables of etcdctl or consul, so it does not go with {requested}")
+    candidates = [requested] if requested in _SETTING_BY_VARIABLE else list(_SETTING_BY_VARIABLE)
     present = [system for system in candidates if any(map(environ.get, _SETTING_BY_VARIABLE[system]))]
     if not present:
         examples = " or ".join(next(iter(_SETTING_BY_VARIABLE[system])) for system in candidates)

@@ -10,7 +10,7 @@ from confman_tui.settings.options import BY_NAME
 
 
 class Rank(IntEnum):
-    """Where a value came from; the higher one wins."""
+    """The precedence of a source of settings; the higher rank wins."""
 
     DEFAULT = 0
     REMEMBERED = 1
@@ -18,8 +18,7 @@ class Rank(IntEnum):
     FILE = 2
     ENVIRONMENT = 3
     CHOSEN = 4
-    """The value comes from an ``etcdctl`` or ``consul`` environment variable, which the user chose with
-    ``--from-env``."""
+    """An ``etcdctl`` or ``consul`` environment variable, read because of ``--from-env``."""
     FLAG = 5
 
 

@@ -77,10 +77,10 @@ def _without_cluster_settings(layer: _OriginByName) -> _OriginByName:
     return {name: origin for name, origin in layer.items() if name not in _CLUSTER_SPECIFIC}
 
 
-def _settings_of_context(chosen: Origin, file: FileSettings, path: Path | None) -> _OriginByName:
-    name = (chosen.text or "").strip()
+def _settings_of_context(context: Origin, file: FileSettings, path: Path | None) -> _OriginByName:
+    name = (context.text or "").strip()
     if name not in file.contexts:
-        source = {Rank.FLAG: "--context", Rank.FILE: "context"}.get(chosen.rank, chosen.where)
+        source = {Rank.FLAG: "--context", Rank.FILE: "context"}.get(context.rank, context.where)
         known = f"choose from {', '.join(file.contexts)}" if file.contexts else "add a table [contexts.NAME] to it"
         raise UsageError(f"{source}: {values.quote_input(name)} is not a context in {path}; {known}")
     return {key: Origin(Rank.FILE, f"{path} [contexts.{name}]", text) for key, text in file.contexts[name].items()}

@@ -35,28 +35,29 @@ class FileSettings:
 def read(path: Path) -> FileSettings:
     """Read the settings file; empty if it does not exist. Raise UsageError if it is unreadable or invalid."""
     table = _normalise_keys(str(path), read_toml(path, "settings file", 'users = 10 or tier = "large"') or {})
-    keys, contexts = _key_bindings(path, table.pop(KEYS_TABLE, {})), _contexts(path, table.pop(CONTEXTS_TABLE, {}))
+    keys = _parse_key_bindings(path, table.pop(KEYS_TABLE, {}))
+    contexts = _parse_contexts(path, table.pop(CONTEXTS_TABLE, {}))
     return FileSettings(_flag_texts(str(path), table), keys, contexts)
 
 
-def _normalise_keys(where: str, table: Mapping[str, object]) -> dict[str, object]:
+def _normalise_keys(error_prefix: str, table: Mapping[str, object]) -> dict[str, object]:
     named: dict[str, object] = {}
     for written, value in table.items():
         name = written.lower().replace("_", "-")
         name = _ALIASES.get(name, name)
         if name in named:
-            raise UsageError(f"{where}: {name} is there twice; leave one of the two out")
+            raise UsageError(f"{error_prefix}: {name} is there twice; leave one of the two out")
         if name not in (*_FILE_SETTINGS, KEYS_TABLE, CONTEXTS_TABLE):
-            raise UsageError(f"{where}: {_unknown_key_message(written)}")
+            raise UsageError(f"{error_prefix}: {_unknown_key_message(written)}")
         named[name] = value
     return named
 
 
-def _flag_texts(where: str, table: Mapping[str, object]) -> dict[str, str]:
-    return {name: _flag_text(where, _FILE_SETTINGS[name], value) for name, value in table.items()}
+def _flag_texts(error_prefix: str, table: Mapping[str, object]) -> dict[str, str]:
+    return {name: _flag_text(error_prefix, _FILE_SETTINGS[name], value) for name, value in table.items()}
 
 
-def _contexts(path: Path, tables: object) -> dict[str, dict[str, str]]:
+def _parse_contexts(path: Path, tables: object) -> dict[str, dict[str, str]]:
     if not (isinstance(tables, dict) and all(isinstance(table, dict) for table in tables.values())):
         raise UsageError(f'{path}: each context must be a table: [contexts.NAME], then lines such as nodes = "…"')
     contexts = {}
@@ -85,7 +86,7 @@ def read_toml(path: Path, what: str, example: str) -> dict[str, object] | None:
         raise UsageError(f"{path}: {error}") from error
 
 
-def _parse_toml(path: Path, text: str, what: str, example: str) -> dict[str, object]:
+def _parse_toml(path: Path, text: str, file_kind: str, example: str) -> dict[str, object]:
     import tomllib  # imported here, since most users have no such file and the program starts faster without it
 
     try:
@@ -99,7 +100,7 @@ def _parse_toml(path: Path, text: str, what: str, example: str) -> dict[str, obj
                 why = f"is not TOML: {error}; a line looks like {example}"
                 raise UsageError(f"{path}: {why}") from None
     except RecursionError:
-        raise UsageError(f"{path}: is nested too deeply: a {what} holds keys, lists and tables") from None
+        raise UsageError(f"{path}: is nested too deeply: a {file_kind} holds keys, lists and tables") from None
 
 
 def read_text(path: Path, what: str = "settings file") -> str:
@@ -158,7 +159,7 @@ def _scalar_text(value: object) -> str:
     return f"{value:.0f}" if isinstance(value, float) and value.is_integer() else str(value)
 
 
-def _key_bindings(path: Path, table: object) -> dict[str, str]:
+def _parse_key_bindings(path: Path, table: object) -> dict[str, str]:
     if not isinstance(table, dict):
         raise UsageError(f'{path}: {KEYS_TABLE}: must be a table: [{KEYS_TABLE}], then lines such as stop = "x"')
     keys: dict[str, str] = {}

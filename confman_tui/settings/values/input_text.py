@@ -7,7 +7,7 @@ import unicodedata
 from collections.abc import Iterable
 
 THIN_BLANKS = "\u00a0\u2007\u2009\u202f"
-"""No-break and thin blanks: between digits they mark thousands."""
+"""No-break and thin spaces, which act as thousands separators between digits."""
 _MAX_QUOTED_CHARS = 60
 _ASCII_LOOKALIKES = {
     **{code: chr(code - 0xFEE0) for code in range(0xFF01, 0xFF5F)},  # full-width letters, digits and signs
@@ -24,12 +24,12 @@ _ASCII_LOOKALIKES = {
 
 
 def replace_lookalikes(text: str) -> str:
-    """Replace Unicode blanks, dashes, quotes and full-width letters with ASCII, and drop invisible characters."""
+    """Replace Unicode spaces, dashes, quotes and full-width letters with ASCII, and drop invisible characters."""
     return "".join(" " if letter.isspace() else letter for letter in text.translate(_ASCII_LOOKALIKES))
 
 
 def tidy(text: str) -> str:
-    """Replace look-alike characters, collapse blanks and strip surrounding quotes. Not for free text."""
+    """Replace look-alike characters, collapse whitespace and strip surrounding quotes. Not for free text."""
     text = re.sub(rf"(?a)(?<=\d)[{THIN_BLANKS}](?=\d{{3}}(?!\d))", "_", text)
     text = " ".join(replace_lookalikes(text).split())
     quoted = re.fullmatch(r"""(["'])(.*)\1""", text)

@@ -18,7 +18,7 @@ _OUTER_BLANKS = re.compile(rf"\A[\s{_INVISIBLE}]+|[\s{_INVISIBLE}]+\Z")
 
 
 def folder(value: str) -> Path:
-    """Parse a folder's path, expanding ``~``. Stray blanks and quotes are dropped unless that exact path exists."""
+    """Parse a folder's path, expanding ``~``. Stray spaces and quotes are dropped unless that exact path exists."""
     try:
         if value and os.path.lexists(exact := Path(value).expanduser()):
             return exact
@@ -46,7 +46,7 @@ def file(value: str) -> Path:
 
 
 def urls(value: str) -> str:
-    """Strip blanks and quotes from comma-separated addresses, which `confman_tui.clients.addresses` parses."""
+    """Strip spaces and quotes from comma-separated addresses, which `confman_tui.clients.addresses` parses."""
     return text(",".join(tidy(part) for part in tidy(value).split(",")))
 
 

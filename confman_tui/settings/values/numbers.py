@@ -56,7 +56,7 @@ def number(text: str, *, whole: bool = False) -> Decimal | None:
 
 
 def split_unit(text: str) -> tuple[str, str]:
-    """Split a text into its number and its lower-case unit; two empty texts if it starts with no number."""
+    """Split a text into (number, lower-case unit); both are empty if the text does not start with a number."""
     match = re.fullmatch(_WITH_UNIT, text)
     return (match[1], match[2].strip().lower()) if match else ("", "")
 
