@@ -11,9 +11,11 @@ MAX_SHARE_OF_ELECTION_RATE = 0.8
 
 
 class TrialOutcome(StrEnum):
+    """How one run at a fixed rate ended. ``ELECTION`` means that the load caused a leader election."""
+
     SUSTAINED = "sustained"
     OVERLOADED = "overloaded"
-    """A threshold failed, requests failed, or they piled up."""
+    """A threshold failed, requests failed, or a backlog of requests built up."""
     GENERATOR = "generator"
     """The trial failed, but the load generator was at its limit."""
     ELECTION = "election"
@@ -23,7 +25,7 @@ class TrialOutcome(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Trial:
-    """One run of a capacity search, at a fixed ``rate`` in requests per second."""
+    """One run of a capacity search, at a fixed ``rate`` in requests per second; ``reason`` says why it failed."""
 
     rate: int
     outcome: TrialOutcome
@@ -43,7 +45,7 @@ class Capacity:
     next_rate: int | None = None
     """The rate of the trial in progress; None when the search is over."""
     cut_short: str = ""
-    """What ended the search before it had found the cluster's limit."""
+    """Why the search ended before it had found the cluster's limit; empty if it did not end early."""
     unmet: tuple[str, ...] = ()
     """One sentence for each failed threshold that applies to the sustainable rate, not to a single trial."""
 
@@ -59,7 +61,7 @@ class Capacity:
 
     @property
     def safe_rate(self) -> float:
-        """The highest rate allowed after the elections that trials have caused."""
+        """The highest allowed rate: 80 % of the lowest rate that caused an election, or infinite without elections."""
         return MAX_SHARE_OF_ELECTION_RATE * min(
             (one.rate for one in self.trials if one.outcome is TrialOutcome.ELECTION), default=inf
         )
@@ -94,11 +96,12 @@ class Capacity:
 
     @property
     def is_lower_bound(self) -> bool:
+        """Whether the cluster may sustain more than `rps`, because the search did not reach its limit."""
         return self.rps is not None and (self.failing is None or self.generator_bound or bool(self.cut_short))
 
     @property
     def best_trial(self) -> int | None:
-        """The index of the last trial that sustained `rps`."""
+        """The index in `trials` of the last trial that passed at the sustainable rate."""
         best = (self.rps, TrialOutcome.SUSTAINED)
         return max((at for at, one in enumerate(self.trials) if (one.rate, one.outcome) == best), default=None)
 

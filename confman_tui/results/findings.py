@@ -22,22 +22,22 @@ from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_v
 AnyResult = ScenarioResult | DrillEnded | RunSeries
 
 
-def findings_of(*ended: AnyResult) -> tuple[Finding, ...]:
+def findings_of(*results: AnyResult) -> tuple[Finding, ...]:
     """Return one finding per check over all the results, never better than that of any single result."""
-    runs = [run for one in ended for run in _flatten_runs(one)]
+    runs = [run for one in results for run in _flatten_runs(one)]
     stored = {one.check: one for one in worst_of_each(one for run in runs for one in run.findings)}
     derived = worst_of_each(one for some in (*([run] for run in runs), runs) for one in _derive_findings(some))
     return (*(replace(one, evidence=stored.pop(one.check, one).evidence) for one in derived), *stored.values())
 
 
-def first_non_linearizable_reads(*ended: AnyResult) -> ReadsVerdict | None:
+def first_non_linearizable_reads(*results: AnyResult) -> ReadsVerdict | None:
     """Return the read check's result for the first run whose reads were not linearizable; None if there is none."""
-    verdicts = (run.reads_verdict for one in ended for run in _flatten_runs(one))
+    verdicts = (run.reads_verdict for one in results for run in _flatten_runs(one))
     return next((verdict for verdict in verdicts if verdict is not None and verdict.unexplained), None)
 
 
-def _flatten_runs(ended: AnyResult) -> Sequence[ScenarioResult | DrillEnded]:
-    return [run for point in ended.points for run in point.results] if isinstance(ended, RunSeries) else [ended]
+def _flatten_runs(result: AnyResult) -> Sequence[ScenarioResult | DrillEnded]:
+    return [run for point in result.points for run in point.results] if isinstance(result, RunSeries) else [result]
 
 
 def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Finding]:

@@ -9,12 +9,11 @@ from textwrap import wrap
 from confman_tui.clients.node_names import full_name
 
 NOTHING = "-"
-"""The placeholder for an unknown value."""
 
 
 def iso(at: float, timespec: str = "milliseconds", first: float | None = None) -> str:
-    """Format epoch seconds as local ISO 8601. If the time ``first`` is given, its UTC offset is used, so that all times
-    in a column have the same offset across a daylight saving change."""
+    """Format epoch seconds as local ISO 8601. If ``first`` (epoch seconds) is given, the UTC offset of that moment is
+    used, so that all times in a column have the same offset across a daylight saving change."""
     zone = datetime.fromtimestamp(at if first is None else first).astimezone().tzinfo
     return datetime.fromtimestamp(at, zone).isoformat(timespec=timespec)
 
@@ -46,6 +45,7 @@ def three_digits(value: float | None) -> str:
 
 
 def seconds(value: float | None) -> str:
+    """Format a duration as ``1.62 s``."""
     return "-" if value is None else f"{value:.2f} s"
 
 
@@ -63,10 +63,10 @@ def node_display_name(node: str | None) -> str:
     return "-" if node is None else full_name(node)
 
 
-def one_line(text: str, longest: int = 200) -> str:
+def one_line(text: str, max_chars: int = 200) -> str:
     """Make untrusted text safe for one terminal line: control characters become ``?``, and long text is cut."""
-    clean = "".join(c if c.isprintable() else "?" for c in text[: longest + 1])
-    return clean if len(clean) <= longest else clean[: longest - 1] + "…"
+    clean = "".join(c if c.isprintable() else "?" for c in text[: max_chars + 1])
+    return clean if len(clean) <= max_chars else clean[: max_chars - 1] + "…"
 
 
 def wrap_for_terminal(text: str, width: int = 100) -> str:

@@ -13,7 +13,7 @@ from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.core.errors import EXIT_OK, ExitReason
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.findings import findings_of, first_non_linearizable_reads
+from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
 from confman_tui.results.formatting import milliseconds, rate, seconds
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
@@ -31,8 +31,9 @@ TONE_BY_STATE: dict[State, Tone] = {
     State.NOT_JUDGED: "warn",
     State.OVER_LIMIT: "warn",
 }
-_TOPIC_OF_CHECK = {DOWNTIME: HeadlineTopic.DOWNTIME, COUNTERS: HeadlineTopic.LOST_WRITES}
-_GUARANTEE_REMARKS = {True: " (although the system promises it)", False: " (the system does not promise it)", None: ""}
+_TOPIC_BY_CHECK_NAME = {DOWNTIME: HeadlineTopic.DOWNTIME, COUNTERS: HeadlineTopic.LOST_WRITES}
+_PROMISE_SUFFIXES = {True: " (although the system promises it)", False: " (the system does not promise it)", None: ""}
+"""The text after "reads not linearizable", by whether the system promises linearizable reads."""
 _COUNT_LABELS_BY_CHECK = {
     COUNTERS: {"swapped": "swaps", "conflicts": "conflicts"},
     "watches": {"events": "watch events"},
@@ -41,15 +42,15 @@ _COUNT_LABELS_BY_CHECK = {
 _FAULT_SOURCE_TEXTS = {"you": "by you", "drill": "by the drill", "schedule": "as scheduled"}
 
 
-def headline(ended: ScenarioResult | DrillEnded | RunSeries, name: str = "") -> str:
+def headline(result: AnyResult, name: str = "") -> str:
     """Return a line such as ``passed: 116.6 req/s, p99 3.4 ms, …``, prefixed with ``name`` if given."""
-    parts = ", ".join(headline_texts(ended))
-    return f"{f'{name} ' if name else ''}{verdict_prefix(verdict_of(ended))}{': ' if parts else ''}{parts}"
+    parts = ", ".join(headline_texts(result))
+    return f"{f'{name} ' if name else ''}{verdict_prefix(verdict_of(result))}{': ' if parts else ''}{parts}"
 
 
-def overall_headline(results: Sequence[ScenarioResult], others: Sequence[ExitReason] = ()) -> str:
-    """Return one headline with the worst verdict of the scenarios. ``others`` are failures from outside them."""
-    verdict, names, metrics = overall_verdict(results, others)
+def overall_headline(results: Sequence[ScenarioResult], other_reasons: Sequence[ExitReason] = ()) -> str:
+    """Return one headline with the worst verdict of the scenarios and of failures outside any scenario."""
+    verdict, names, metrics = overall_verdict(results, other_reasons)
     if len(results) == 1 and verdict.exit_code in (*(one.code for one in verdict_of(results[0]).reasons), EXIT_OK):
         return headline(results[0])
     parts = [f"{len(results)} scenario{'s' * (len(results) != 1)}", *(one.text for one in metrics)]
@@ -57,62 +58,63 @@ def overall_headline(results: Sequence[ScenarioResult], others: Sequence[ExitRea
 
 
 def overall_verdict(
-    results: Sequence[ScenarioResult], others: Sequence[ExitReason] = ()
+    results: Sequence[ScenarioResult], other_reasons: Sequence[ExitReason] = ()
 ) -> tuple[Verdict, str, list[HeadlineMetric]]:
     """Return the combined verdict, the names of the scenarios that made it fail, and metrics over all scenarios."""
     own = {one.name: verdict_of(one) for one in results}
     reasons = [reason for one in results for reason in verdict_of(one).reasons]
     codes = {reason.code for reason in reasons}
-    verdict = verdict_from_reasons([*reasons, *(reason for reason in others if reason.code not in codes)])
+    verdict = verdict_from_reasons([*reasons, *(reason for reason in other_reasons if reason.code not in codes)])
     names = ", ".join(name for name, one in own.items() if verdict.exit_code and one.why == verdict.why)
     runs, metrics = [run for one in results for run in runs_of(one)], []
     if failures := sum(run.failures for run in runs):
         metrics.append(_failed_requests_metric(failures, sum(run.requests for run in runs)))
     if real := sum(not election.stalled for one in results for election in one.elections):
         metrics.append(HeadlineMetric(HeadlineTopic.ELECTIONS, f"{real} election{'s' * (real != 1)}"))
-    return verdict, names, [*metrics, *_total_metrics(list(results)), *_failed_check_metrics(verdict, *results)]
+    return verdict, names, [*metrics, *_combined_metrics(list(results)), *_failed_check_metrics(verdict, *results)]
 
 
 def verdict_prefix(verdict: Verdict, scenarios: str = "") -> str:
+    """Return the start of a headline, such as ``failed (threshold failed in write-10u)``."""
     state = label_of(verdict.state.value)
     return f"{state} ({label_of(verdict.why)}{f' in {scenarios}' if scenarios else ''})" if verdict.why else state
 
 
-def headline_texts(ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator[str]:
-    return (metric.text for metric in headline_metrics(ended))
+def headline_texts(result: AnyResult) -> Iterator[str]:
+    return (metric.text for metric in headline_metrics(result))
 
 
-def headline_metrics(ended: ScenarioResult | DrillEnded | RunSeries) -> Iterator[HeadlineMetric]:
-    match ended:
+def headline_metrics(result: AnyResult) -> Iterator[HeadlineMetric]:
+    match result:
         case ScenarioResult():
             yield HeadlineMetric(
-                HeadlineTopic.THROUGHPUT, f"{rate(median_of(ended, 'rps') or ended.outcome.rps)} req/s"
+                HeadlineTopic.THROUGHPUT, f"{rate(median_of(result, 'rps') or result.outcome.rps)} req/s"
             )
-            if (p99 := median_of(ended, "p99_us")) is not None:
+            if (p99 := median_of(result, "p99_us")) is not None:
                 yield HeadlineMetric(HeadlineTopic.P99, f"p99 {milliseconds(p99)} ms")
-            yield from _swap_watch_lease_counts(ended)
-            if len(ended.repeats) > 1:
-                yield HeadlineMetric(HeadlineTopic.OTHER, f"medians of {len(ended.repeats)} runs")
-            if failures := sum(run.failures for run in runs_of(ended)):
-                requests = sum(run.requests for run in runs_of(ended))
-                yield _failed_requests_metric(failures, requests, " in all runs" * (len(ended.repeats) > 1))
-            yield from _elections_and_downtime(ended)
-            yield from _worst_stall_metrics([ended])
-            yield from _durability_metrics(ended.verification)
+            yield from _cas_watch_and_lease_count_metrics(result)
+            if len(result.repeats) > 1:
+                yield HeadlineMetric(HeadlineTopic.OTHER, f"medians of {len(result.repeats)} runs")
+            if failures := sum(run.failures for run in runs_of(result)):
+                requests = sum(run.requests for run in runs_of(result))
+                yield _failed_requests_metric(failures, requests, " in all runs" * (len(result.repeats) > 1))
+            yield from _election_and_downtime_metrics(result)
+            yield from _worst_stall_metrics([result])
+            yield from _durability_metrics(result.verification)
         case DrillEnded():
-            yield from drill_metrics(ended.rounds)
-            yield from [_stall_metric(ended.stall)] if ended.stall else []
-            if ended.rolling or ended.failures:
-                yield _failed_requests_metric(ended.failures, ended.requests)
-            yield from _durability_metrics(ended.verification)
+            yield from drill_metrics(result.rounds)
+            yield from [_stall_metric(result.stall)] if result.stall else []
+            if result.rolling or result.failures:
+                yield _failed_requests_metric(result.failures, result.requests)
+            yield from _durability_metrics(result.verification)
         case RunSeries():
-            yield from series_metrics(ended)
-            if ended.capacity is None:
-                yield from _total_metrics([result for point in ended.points for result in point.results])
-    yield from _failed_check_metrics(verdict_of(ended), ended)
+            yield from series_metrics(result)
+            if result.capacity is None:
+                yield from _combined_metrics([run for point in result.points for run in point.results])
+    yield from _failed_check_metrics(verdict_of(result), result)
 
 
-def _swap_watch_lease_counts(result: ScenarioResult) -> Iterator[HeadlineMetric]:
+def _cas_watch_and_lease_count_metrics(result: ScenarioResult) -> Iterator[HeadlineMetric]:
     for finding in result.findings:
         counts = [
             (finding.metrics.get(name), label) for name, label in _COUNT_LABELS_BY_CHECK.get(finding.check, {}).items()
@@ -122,19 +124,19 @@ def _swap_watch_lease_counts(result: ScenarioResult) -> Iterator[HeadlineMetric]
             yield HeadlineMetric(HeadlineTopic.THROUGHPUT, ", ".join(parts) + scope, parts[0])
 
 
-def _failed_requests_metric(failures: int, requests: int, scope: str = "") -> HeadlineMetric:
-    text = f"{failures:,} of {requests:,} requests failed{scope}"
-    return HeadlineMetric(HeadlineTopic.OTHER, text, f"{failures:,} failed{scope}")
+def _failed_requests_metric(failures: int, requests: int, suffix: str = "") -> HeadlineMetric:
+    text = f"{failures:,} of {requests:,} requests failed{suffix}"
+    return HeadlineMetric(HeadlineTopic.OTHER, text, f"{failures:,} failed{suffix}")
 
 
-def _total_metrics(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
+def _combined_metrics(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
     if outages := [outage.seconds for result in results for outage in result.outages]:
         yield HeadlineMetric(HeadlineTopic.DOWNTIME, f"write downtime max {seconds(max(outages))}")
     yield from _worst_stall_metrics(results)
     yield from _durability_metrics(merge_verifications(one.verification for one in results))
 
 
-def _elections_and_downtime(result: ScenarioResult) -> Iterator[HeadlineMetric]:
+def _election_and_downtime_metrics(result: ScenarioResult) -> Iterator[HeadlineMetric]:
     real = [one for one in result.elections if not one.stalled]
     if real:
         counts = Counter(map(_election_cause_text, real))
@@ -154,18 +156,16 @@ def _election_cause_text(election: Election) -> str:
     return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else cause.text
 
 
-def _failed_check_metrics(
-    verdict: Verdict, *ended: ScenarioResult | DrillEnded | RunSeries
-) -> Iterator[HeadlineMetric]:
-    for finding in findings_of(*ended):
+def _failed_check_metrics(verdict: Verdict, *results: AnyResult) -> Iterator[HeadlineMetric]:
+    for finding in findings_of(*results):
         first = bool(finding.brief) and finding.brief == verdict.why
-        if finding.check == READS and (reads := first_non_linearizable_reads(*ended)) is not None:
+        if finding.check == READS and (reads := first_non_linearizable_reads(*results)) is not None:
             if reads.promised is not None or not first:
                 yield HeadlineMetric.with_detail(
-                    HeadlineTopic.LINEARIZABILITY, "reads not linearizable", _GUARANTEE_REMARKS[reads.promised]
+                    HeadlineTopic.LINEARIZABILITY, "reads not linearizable", _PROMISE_SUFFIXES[reads.promised]
                 )
         elif finding.exit_code and finding.brief and finding.check != DURABILITY and not first:
-            yield HeadlineMetric(_TOPIC_OF_CHECK.get(finding.check, HeadlineTopic.OTHER), label_of(finding.brief))
+            yield HeadlineMetric(_TOPIC_BY_CHECK_NAME.get(finding.check, HeadlineTopic.OTHER), label_of(finding.brief))
 
 
 def _durability_metrics(verification: Verification | None) -> Iterator[HeadlineMetric]:

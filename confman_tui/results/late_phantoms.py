@@ -1,4 +1,4 @@
-"""Adds late phantoms to results: writes that the cluster refused, but that appeared after the run's final check."""
+"""Adds late phantoms to results: writes that the cluster rejected, but that appeared after the run's final check."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ def step_stem(kind: SeriesKind, scenario: str, value: int) -> str:
     return f"sweep-{scenario}-{value}" if kind is SeriesKind.ENTRIES else f"{scenario}-{kind}-{value}"
 
 
-def late_phantoms_text(run: str, keys: Sequence[BrokenKey]) -> str:
-    return f"{run}: {_late_keys_text(keys)}"
+def late_phantoms_text(run_name: str, keys: Sequence[BrokenKey]) -> str:
+    return f"{run_name}: {_late_keys_text(keys)}"
 
 
 def _late_keys_text(keys: Sequence[BrokenKey]) -> str:
@@ -28,17 +28,17 @@ def _late_keys_text(keys: Sequence[BrokenKey]) -> str:
     return f"{some} present, applied late: {keys[0].key}{more}"
 
 
-def late_phantoms_reason(run: str, keys: Sequence[BrokenKey]) -> ExitReason:
-    return ExitReason(EXIT_LOST, late_phantoms_text(run, keys), "refused writes present")
+def late_phantoms_reason(run_name: str, keys: Sequence[BrokenKey]) -> ExitReason:
+    return ExitReason(EXIT_LOST, late_phantoms_text(run_name, keys), "refused writes present")
 
 
-def verification_with_phantoms(verdict: Verification | None, keys: Sequence[BrokenKey]) -> Verification:
-    verdict = verdict or Verification()
+def verification_with_phantoms(verification: Verification | None, keys: Sequence[BrokenKey]) -> Verification:
+    verification = verification or Verification()
     return replace(
-        verdict,
-        phantom=verdict.phantom + len(keys),
-        late=verdict.late + len(keys),
-        broken=(*verdict.broken, *keys)[:MAX_LISTED_VIOLATIONS],
+        verification,
+        phantom=verification.phantom + len(keys),
+        late=verification.late + len(keys),
+        broken=(*verification.broken, *keys)[:MAX_LISTED_VIOLATIONS],
     )
 
 
@@ -47,7 +47,7 @@ def result_with_phantoms(result: ScenarioResult, keys: Sequence[BrokenKey]) -> S
     return replace(result, verification=verdict, thresholds=recheck_verification(result.thresholds, verdict))
 
 
-def series_with_phantoms(series: RunSeries, stem: str, keys: Sequence[BrokenKey]) -> RunSeries:
+def series_with_phantoms(series: RunSeries, file_stem: str, keys: Sequence[BrokenKey]) -> RunSeries:
     # a capacity search repeats rates, and a phantom must count once
     last = {point.value: point for point in series.points}
     points = [
@@ -55,7 +55,8 @@ def series_with_phantoms(series: RunSeries, stem: str, keys: Sequence[BrokenKey]
             point,
             results=tuple(
                 result_with_phantoms(result, keys)
-                if step_stem(series.kind, result.catalogue_name, point.value) == stem and point is last[point.value]
+                if step_stem(series.kind, result.catalogue_name, point.value) == file_stem
+                and point is last[point.value]
                 else result
                 for result in point.results
             ),
@@ -65,13 +66,13 @@ def series_with_phantoms(series: RunSeries, stem: str, keys: Sequence[BrokenKey]
     return replace(series, points=tuple(points))
 
 
-def drill_with_phantoms(ended: DrillEnded, keys: Sequence[BrokenKey]) -> DrillEnded:
+def drill_with_phantoms(drill: DrillEnded, keys: Sequence[BrokenKey]) -> DrillEnded:
     reason = late_phantoms_reason("drill", keys)
-    verification = verification_with_phantoms(ended.verification, keys)
+    verification = verification_with_phantoms(drill.verification, keys)
     return replace(
-        ended,
+        drill,
         verification=verification,
-        thresholds=recheck_verification(ended.thresholds, verification),
-        verdict=f"{ended.verdict.rstrip('.')}; {_late_keys_text(keys)}",
-        reasons=(*ended.reasons, reason),
+        thresholds=recheck_verification(drill.thresholds, verification),
+        verdict=f"{drill.verdict.rstrip('.')}; {_late_keys_text(keys)}",
+        reasons=(*drill.reasons, reason),
     )

@@ -13,13 +13,13 @@ _MAX_ENCODED_HISTOGRAM_CHARS = 400_000
 
 @dataclass(frozen=True, slots=True)
 class Latencies:
-    """The latencies of a run, or of a part of its requests."""
+    """The latency histogram of a run, or of some of its requests. ``name`` is its label in a graph's legend."""
 
     buckets: Mapping[int, int]
     """Request counts by latency in µs, ascending."""
     role: str = ""
+    """The name of the style in which a graph draws these latencies, such as ``bar`` or ``uncorrected``."""
     name: str = ""
-    """The label of these latencies in a graph's legend; ``role`` selects the style of their line."""
 
     @classmethod
     @lru_cache(maxsize=8)

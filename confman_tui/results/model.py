@@ -30,7 +30,7 @@ Measure = Literal["rps", "p50_us", "p95_us", "p99_us", "max_us"]
 
 @dataclass(frozen=True, slots=True)
 class RateChange:
-    """An open loop's rate was changed while it ran."""
+    """A change of the target rate (requests per second) during an open-loop run."""
 
     after_s: float
     """Seconds from the run's start; below 0 in its warm-up."""
@@ -39,7 +39,7 @@ class RateChange:
 
 @dataclass(frozen=True, slots=True)
 class Spread:
-    """Summary statistics of one metric over repeated runs."""
+    """Summary statistics of one metric over repeated runs. ``stdev`` (of the sample) is None with one run."""
 
     runs: int
     median: float
@@ -47,9 +47,8 @@ class Spread:
     max: float
     mean: float
     stdev: float | None
-    """Standard deviation of the sample; None with one run."""
     mad: float
-    """Median absolute deviation from the median."""
+    """Median absolute deviation."""
     ci95_low: float | None
     ci95_high: float | None
     """95 % confidence interval of the mean; None with one run."""
@@ -57,7 +56,7 @@ class Spread:
 
 @dataclass(frozen=True, slots=True)
 class Repetition:
-    """The metrics of one run of a repeated scenario."""
+    """One repeat of a scenario. ``rps`` counts only successes; ``entries_before`` is the key count at the start."""
 
     number: int
     started: float
@@ -66,7 +65,6 @@ class Repetition:
     requests: int
     failures: int
     rps: float
-    """Successful requests per second."""
     p50_us: int | None
     p95_us: int | None
     p99_us: int | None
@@ -100,7 +98,7 @@ class Change:
 
 @dataclass(frozen=True, slots=True)
 class Comparison:
-    """The comparison of a run with the previous run that had the same settings."""
+    """The comparison with the previous run of the same settings. ``runs_before`` and ``runs_after`` count repeats."""
 
     kept_at: float
     """When the previous run ended, in seconds since the epoch."""
@@ -122,8 +120,6 @@ class Unit(StrEnum):
 
 
 class ThresholdState(StrEnum):
-    """Whether a threshold has passed (``HELD``), failed (``BROKEN``) or has no data."""
-
     OPEN = "not yet"
     """The run is in progress and has no data to check yet."""
     HELD = "held"
@@ -134,7 +130,7 @@ class ThresholdState(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class ThresholdResult:
-    """The present or final state of one threshold."""
+    """The present or final state of one threshold, such as ``p99 < 50 ms``."""
 
     expression: str
     state: ThresholdState
@@ -145,7 +141,7 @@ class ThresholdResult:
     why: str = ""
     """Why the value is unknown, or a remark about the value; may be empty."""
     aborted: bool = False
-    """Whether it ended the run (``abort``)."""
+    """Whether the threshold failed and, having the ``abort`` option, stopped the run."""
 
     @property
     def failed(self) -> bool:
@@ -163,7 +159,7 @@ class CommandRun:
     seen_s: float | None
     """When the command's effect was first seen; None if it was not."""
     problem: str = ""
-    """What went wrong, worded to follow "the command"; empty if nothing did."""
+    """What went wrong, as a sentence without its subject "the command"; empty if nothing did."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -173,21 +169,21 @@ class RunFault:
     kind: FaultKind
     node: str
     offset_s: float
-    """When it was caused, in seconds from the run's first request (of the warm-up, if there is one)."""
+    """When the fault was injected. All times are seconds from the run's first request, including any warm-up."""
     by: str
     """Who injected the fault, such as ``you``, ``drill`` or ``schedule``."""
     amount: float | None = None
     """The delay in seconds of a ``slow`` fault, or the share of messages that ``lose`` drops."""
     step: str = ""
-    """The step of the schedule (``--faults``) that caused or undid it; empty if none did."""
+    """The step of the schedule (``--faults``) that injected or undid the fault; empty if none did."""
     planned_s: float | None = None
-    """Its planned time, in seconds from the run's first request; None if it was not scheduled."""
+    """The time for which the fault was scheduled; None if it was not scheduled."""
     not_done: str = ""
     """Why the fault could not be injected; empty if it was."""
     command: CommandRun | None = None
-    """None if this program injected the fault itself."""
+    """The user's command that injected the fault; None if this program injected the fault itself."""
     effect_s: float | None = None
-    """When the fault took effect, in seconds from the first request; None if it never did, or if this ends a fault."""
+    """When the fault took effect; None if it never did, or if this record undoes a fault."""
     confirmed_by: str = ""
     """What confirmed the fault's effect: ``polls`` or, where polls can't show it, ``command`` or ``program``."""
     returned_early_s: float | None = None
@@ -200,17 +196,15 @@ class RunFault:
 
 @dataclass(frozen=True, slots=True)
 class Outage:
-    """A period of write downtime."""
+    """A period of write downtime from ``start`` (epoch seconds), measured to within ± ``uncertainty_s``."""
 
     start: float
-    """In seconds since the epoch."""
     seconds: float
     """The duration, counted only up to the end of the run."""
     uncertainty_s: float
     fault: Fault | None = None
-    """The injected fault that caused it, if one did."""
     cause: str = ""
-    """A description of any other cause."""
+    """A description of the cause if it was not the injected ``fault``."""
     lasting: bool = False
     """Whether the outage was still in progress when the run ended."""
 
@@ -237,7 +231,7 @@ class ScenarioResult:
     """The name of the size preset (``--tier``), such as ``small``."""
     users: int
     duration_s: float
-    """Measured, from the first user's start to the last request's end."""
+    """The measured duration, from the first user's start to the last request's end."""
     payload_bytes: int
     """Size of the values that were written or, if none were, of those that were read; 0: not known."""
     entries_before: int
@@ -254,11 +248,11 @@ class ScenarioResult:
     """The initial rate of an open loop in requests per second. None: closed loop."""
     rate_changes: tuple[RateChange, ...] = ()
     warmup_s: float = 0.0
-    """Seconds before the run that are left out of its metrics."""
+    """The warm-up before the run, which is left out of its metrics."""
     repeats: tuple[Repetition, ...] = ()
     """All repeats in order, if any. ``outcome`` and ``files`` describe only the last repeat."""
     comparison: Comparison | None = None
-    """None if there was no earlier run with the same settings."""
+    """The comparison with the previous run; None if there was no earlier run with the same settings."""
     generator: GeneratorUse | None = None
     """The CPU use and lags of the load generator; None if not measured (results of stock Locust)."""
     watch: WatchUse | None = None
@@ -269,7 +263,7 @@ class ScenarioResult:
     """How reads were spread over the nodes; None for write-only scenarios and stock Locust's results."""
     request_timeout_s: float = REQUEST_TIMEOUT_S
     scenario: str = ""
-    """The scenario's name in the list of available scenarios, if that differs from ``name``."""
+    """The scenario's name in the catalogue (the list of available scenarios); empty if it equals ``name``."""
     fsync: bool | None = None
     """Whether the demo cluster's nodes waited for their disks (``--demo-fsync``); None on any other cluster."""
     run_id: str = ""
@@ -279,9 +273,9 @@ class ScenarioResult:
     reads_verdict: ReadsVerdict | None = None
     """The result of ``--check-reads``; None if reads were not checked."""
     thresholds: tuple[ThresholdResult, ...] = ()
-    """Final states of its thresholds; of several runs, the worst state of each."""
+    """The final state of each threshold; for repeated runs, its worst state."""
     faults: tuple[RunFault, ...] = ()
-    """All faults caused by this program during the run, in order; of repeated runs, the last one's."""
+    """The faults that this program injected, in order; for repeated runs, only those of the last repeat."""
     fault_schedule: str = ""
     """The run's fault schedule in the form of ``--faults``; empty if there was none."""
     returns: tuple[NodeRecovery, ...] = ()
@@ -300,7 +294,7 @@ class ScenarioResult:
     troubles: tuple[ExitReason, ...] = ()
     """Further reasons for the verdict: the run was interrupted, or its files could not be written."""
     remarks: tuple[str, ...] = ()
-    """Caveats about the results on this system."""
+    """Caveats about interpreting results of the system under test."""
     protocol: str = "http"
     membership_changes: tuple[Fact, ...] = ()
     findings: tuple[Finding, ...] = ()
@@ -322,12 +316,13 @@ class ScenarioResult:
 
     @property
     def aborted(self) -> bool:
+        """Whether a failed threshold stopped the run."""
         return any(threshold.aborted for threshold in self.thresholds)
 
 
 @dataclass(frozen=True, slots=True)
 class DrillRound:
-    """One round of a drill: a fault is injected, the election is measured, and the node recovers."""
+    """One round of a drill: a fault is injected into a node, any election is measured, and the node recovers."""
 
     number: int
     total: int
@@ -339,7 +334,7 @@ class DrillRound:
     """Why the round was inconclusive (``judged`` is false); otherwise empty."""
     election: Election | None
     ok_per_tenth: tuple[tuple[float, int], ...] = ()
-    """(seconds from the fault, acknowledged writes in that tenth of a second): the round's small graph."""
+    """(seconds since the fault, acknowledged writes) for each 100 ms, to draw the round's throughput graph."""
     return_s: float | None = None
     """Recovery time: seconds from the end of the fault until the node had caught up; None if not seen."""
     no_return: str = ""
@@ -347,8 +342,9 @@ class DrillRound:
     back: NodeRecovery | None = None
     """The steps and cost of the node's recovery; None in drills of early versions."""
     began: float | None = None
+    """When the round's fault was requested, in epoch seconds."""
     ended: float | None = None
-    """When the round ended, after the recovery, in epoch seconds; ``began`` is when its fault was requested."""
+    """When the round ended, after the recovery, in epoch seconds."""
     was_leader: bool = True
     votes_s: float | None = None
     """Seconds from the end of the fault until the node was a voter again; None for a learner."""
@@ -364,6 +360,8 @@ class DrillRound:
 
 @dataclass(frozen=True, slots=True)
 class DrillEnded:
+    """The result of a drill (rounds of injected faults under load); ``verdict`` is its summary as text."""
+
     rounds: tuple[DrillRound, ...]
     verification: Verification | None
     verdict: str
@@ -376,7 +374,6 @@ class DrillEnded:
     findings: tuple[Finding, ...] = ()
     requests: int = 0
     failures: int = 0
-    """How many of the drill's ``requests`` failed."""
     client_stall_s: float | None = None
     stalled_users: int = 0
     """How many users had a failed request or waited for at least a second, during or between the rounds."""
@@ -388,7 +385,6 @@ class DrillEnded:
 
     @property
     def rolling(self) -> bool:
-        """Whether the drill was a rolling restart."""
         return any(round_.rolling for round_ in self.rounds)
 
     @property
@@ -397,13 +393,12 @@ class DrillEnded:
 
 
 class SeriesKind(StrEnum):
-    """The setting that varies between the runs of a series."""
+    """The setting that varies between the runs of a series: users, value size in bytes, key count or rate."""
 
     USERS = "users"
     PAYLOAD = "payload"
-    """Bytes of a value."""
     ENTRIES = "entries"
-    """Keys in the cluster."""
+    """The number of keys in the cluster."""
     RATE = "rate"
     """Requests per second of an open loop."""
     CAPACITY = "capacity"
@@ -412,7 +407,7 @@ class SeriesKind(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class SeriesPoint:
-    """One step of a series."""
+    """One step of a series, with a result per scenario."""
 
     value: int
     """Users, bytes, rate, or the intended key count (`ScenarioResult.entries_before` has the actual one)."""
@@ -421,20 +416,18 @@ class SeriesPoint:
 
 @dataclass(frozen=True, slots=True)
 class RunSeries:
-    """Runs of the same scenarios that differ in one value."""
+    """Runs of ``step_s`` seconds each that differ in one setting. ``run_id`` is empty if the series was not saved."""
 
     kind: SeriesKind
     scenarios: tuple[str, ...]
     tier: str
     step_s: float
-    """Length of each run, in seconds."""
     wanted: tuple[int, ...]
-    """The requested values, in order."""
+    """The planned values of the varied setting, one per step, in order."""
     points: tuple[SeriesPoint, ...]
     stopped_early: bool = False
     files: tuple[str, ...] = ()
     run_id: str = ""
-    """The saved run's ID; empty if it was not saved."""
     capacity: Capacity | None = None
 
     @property

@@ -11,28 +11,29 @@ from confman_tui.results.formatting import seconds
 MAX_AGE_FOR_WEEKDAY_NAME_S = 6 * 86_400.0
 
 
-def since_text(began: float, now: float) -> str:
-    day, today = datetime.fromtimestamp(began), datetime.fromtimestamp(now)
+def since_text(started_at: float, now: float) -> str:
+    day, today = datetime.fromtimestamp(started_at), datetime.fromtimestamp(now)
     if day.date() == today.date():
         return f"since {day:%H:%M}"
-    return f"since {day:%A}" if now - began < MAX_AGE_FOR_WEEKDAY_NAME_S else f"since {day:%Y-%m-%d}"
+    return f"since {day:%A}" if now - started_at < MAX_AGE_FOR_WEEKDAY_NAME_S else f"since {day:%Y-%m-%d}"
 
 
-def watch_headline(watched: WatchSummary, now: float) -> str:
+def watch_headline(summary: WatchSummary, now: float) -> str:
     """Return a line such as ``3 elections since Friday (2 spurious, 1 node gone), 12.10 s without a leader``."""
-    counts = {cause: count for cause, count in watched.elections.items() if count}
+    counts = {cause: count for cause, count in summary.elections.items() if count}
     many = sum(counts.values())
     causes = f" ({', '.join(f'{count} {cause.text}' for cause, count in counts.items())})" if many else ""
-    without = watched.total_leaderless_s(now)
+    without = summary.total_leaderless_s(now)
     leaderless = f"{seconds(without)} without a leader" if without else "never without a leader"
-    when = since_text(watched.began, now) if watched.began is not None else "so far"
-    if changes := len(watched.member_changes):
+    when = since_text(summary.began, now) if summary.began is not None else "so far"
+    if changes := len(summary.member_changes):
         leaderless += f", {changes} membership change{'s' * (changes != 1)}"
-    down = [seen.finding.subject for seen in watched.health.seen if seen.finding.kind is Problem.MEMBER_DOWN]
+    down = [seen.finding.subject for seen in summary.health.seen if seen.finding.kind is Problem.MEMBER_DOWN]
     were_down = f", {' and '.join(down)} {'was' if len(down) == 1 else 'were'} down" if down else ""
     return f"{many or 'no'} election{'s' * (many != 1)} {when}{causes}, {leaderless}{were_down}"
 
 
-def polling_text(poll_s: float, alert_s: float, probe_s: float | None) -> str:
+def polling_text(poll_s: float, incident_poll_s: float, probe_s: float | None) -> str:
+    """Describe the health poll intervals and the probe write interval (0: off, None: as needed)."""
     probe = "as needed" if probe_s is None else f"every {probe_s * 1000:g} ms" if probe_s else "off"
-    return f"polls every {poll_s * 1000:g} ms ({alert_s * 1000:g} ms during incidents), probe {probe}"
+    return f"polls every {poll_s * 1000:g} ms ({incident_poll_s * 1000:g} ms during incidents), probe {probe}"

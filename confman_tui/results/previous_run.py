@@ -30,8 +30,8 @@ class PreviousRun:
         except ResultsError:
             return
 
-    def _manifest(self, result: ScenarioResult) -> Manifest | None:
-        """Return the result's manifest with its measured length; None if it was stopped early or has no folder."""
+    def _completed_manifest(self, result: ScenarioResult) -> Manifest | None:
+        """Return the result's manifest with its measured duration; None if it was stopped early or has no folder."""
         if result.outcome.stopped_early or not result.run_id:
             return None
         try:
@@ -46,7 +46,7 @@ class PreviousRun:
         saved = self._result
         if saved is None:
             return result
-        old, new = self._manifest(saved), self._manifest(result)
+        old, new = self._completed_manifest(saved), self._completed_manifest(result)
         if old is None or new is None or not same_settings(old, new):
             return result
         changes = []

@@ -1,4 +1,4 @@
-"""What a headless run prints at its end: the verdict, the table, the checks and warnings, and where the files are."""
+"""Builds the summary that a headless run prints at its end: verdict, table, checks, warnings and output folder."""
 
 from __future__ import annotations
 
@@ -27,11 +27,11 @@ class CommandOutput(NamedTuple):
 
 
 def runs_summary(
-    results: Sequence[ScenarioResult], series: Sequence[RunSeries], others: Sequence[ExitReason] = (), *, verbose: bool
+    results: Sequence[ScenarioResult], series: Sequence[RunSeries], reasons: Sequence[ExitReason] = (), *, verbose: bool
 ) -> str:
-    """Return the summary of scenarios and series. ``others`` are exit reasons from outside the runs."""
+    """Return the summary of scenarios and series. ``reasons`` are further exit reasons from outside the runs."""
     several = len(results) + len(series) > 1
-    verdicts = [overall_headline(results, others)] if results else _outside_failure_lines(series, others)
+    verdicts = [overall_headline(results, reasons)] if results else _outside_failure_lines(series, reasons)
     verdicts += [headline(one, ", ".join(one.scenarios) if several else "") for one in series]
     if verbose and len(results) > 1:
         verdicts += [headline(one, one.name) for one in results]
@@ -44,26 +44,26 @@ def runs_summary(
     return "\n\n".join(blocks)
 
 
-def drill_summary(ended: DrillEnded, load: ScenarioResult | None, *, verbose: bool) -> str:
-    loads = [load] if load is not None else []
+def drill_summary(drill: DrillEnded, load_result: ScenarioResult | None, *, verbose: bool) -> str:
+    loads = [load_result] if load_result is not None else []
     lines = [
-        wrap_for_terminal(headline(ended)),
+        wrap_for_terminal(headline(drill)),
         "",
-        drill_table(ended),
+        drill_table(drill),
         *map(wrap_for_terminal, system_caveat_lines(loads, verbose=verbose)),
     ]
     return "\n".join(lines) + _footer(loads, verbose=verbose)
 
 
-def _outside_failure_lines(series: Sequence[RunSeries], others: Sequence[ExitReason]) -> list[str]:
-    """Return a verdict line for failures in ``others`` that no series reports; empty if there are none."""
+def _outside_failure_lines(series: Sequence[RunSeries], other_reasons: Sequence[ExitReason]) -> list[str]:
+    """Return a verdict line for failures in ``other_reasons`` that no series reports; empty if there are none."""
     known = {reason.code for one in series for reason in verdict_of(one).reasons}
-    verdict = verdict_from_reasons(reason for reason in others if reason.code not in known)
+    verdict = verdict_from_reasons(reason for reason in other_reasons if reason.code not in known)
     return [f"{verdict_prefix(verdict)}: results so far"] if verdict.exit_code else []
 
 
 def _footer(runs: Sequence[ScenarioResult], *, verbose: bool) -> str:
-    """Return the last line, which is never wrapped so that its path can be copied."""
+    """Return the summary's last line, with the output folder. It is never wrapped, so that the path can be copied."""
     if not runs:
         return ""
     last = runs[-1]

@@ -1,4 +1,4 @@
-"""Reads a folder of results, for ``--results-only``."""
+"""Reads and formats the results in an output folder without running anything, for ``--results-only``."""
 
 from __future__ import annotations
 
@@ -30,6 +30,7 @@ class FolderResults:
     cluster: dict[str, Any]
     """Nodes, leader and term of the newest summary; empty when there is none."""
     problems: tuple[str, ...]
+    """One error message for each file that could not be read."""
     series: tuple[RunSeries, ...]
 
 

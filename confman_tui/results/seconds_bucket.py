@@ -1,4 +1,4 @@
-"""The requests of one or more seconds, as the dashboard's graphs and the reports draw them."""
+"""Request counts and latencies aggregated over one or more seconds, for the graphs of the TUI and the reports."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ STALLED_SAMPLE_S = 1.5
 
 @dataclass(frozen=True, slots=True)
 class SecondsBucket:
-    """The requests of one or more samples of one scenario. Times are seconds since the epoch."""
+    """Counts of successful (``ok``) and failed requests, and latencies, of one scenario. Times are epoch seconds."""
 
     start: float
     end: float
@@ -51,7 +51,7 @@ class SecondsBucket:
 
     @staticmethod
     def of(sample: SecondSample, scenario: str) -> SecondsBucket:
-        """Convert a sample, which counts as one second unless the load stalled."""
+        """Build a bucket from a per-second sample, which counts as exactly 1 s unless the load generator stalled."""
         lasted = sample.end - sample.start
         seconds = lasted if lasted >= STALLED_SAMPLE_S else 1.0
         failed = {cause: count for cause, count in sample.failed.items() if count}
@@ -78,7 +78,7 @@ class SecondsBucket:
         )
 
 
-def _max_ignoring_none(one: int | None, other: int | None) -> int | None:
-    if one is None:
-        return other
-    return one if other is None else max(one, other)
+def _max_ignoring_none(first: int | None, second: int | None) -> int | None:
+    if first is None:
+        return second
+    return first if second is None else max(first, second)

@@ -38,9 +38,9 @@ class State(StrEnum):
     PASSED = "passed"
     FAILED = "failed"
     MARKED = "marked"
-    """Passed with warnings: for example, the run was stopped early or generator-bound."""
+    """For example, the run was stopped early or was limited by the load generator."""
     NOT_JUDGED = "not judged"
-    """Inconclusive: the run was aborted, or its writes could not be read back."""
+    """The run was aborted, or its writes could not be read back."""
     OVER_LIMIT = "over the limit"
     """A trial of a capacity search whose rate was too high. The search is meant to find such a rate."""
 
@@ -51,7 +51,7 @@ NO_SUCCESS = "no request succeeded"
 STOPPED_EARLY = "stopped early"
 STOPPED_IN_WARMUP = "stopped in warm-up"
 OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
-"""The exit codes that too high a rate causes."""
+"""The exit codes of a run whose request rate was too high."""
 NO_ROUND_CHECKED = "no round checked"
 _LEGACY_SHORT_REASONS = {
     "no round could be judged": NO_ROUND_CHECKED,
@@ -102,7 +102,7 @@ class Verdict:
 
     @property
     def why(self) -> str:
-        """The short form of the first reason; empty if the run passed."""
+        """The short form of the most severe reason; empty if the run passed."""
         return short_reason(self.reasons[0]) if self.reasons else ""
 
     def __str__(self) -> str:
@@ -114,6 +114,7 @@ ABORTED = Verdict((ExitReason(EXIT_INTERRUPTED, "the program was killed while it
 
 
 def short_reason(reason: ExitReason) -> str:
+    """Return the few words that name the reason in tables and headlines, such as ``stopped early``."""
     saved = next((word for part, word in _LEGACY_SHORT_REASONS.items() if part in reason.text), "")
     if saved and reason.word in ("", NO_SUCCESS, "unavailable too long"):
         return saved
@@ -126,14 +127,14 @@ def text_without_drill_prefix(reason: ExitReason) -> str:
     return reason.text.removeprefix(f"{DRILL_NAME}: ")
 
 
-def verdict_of(ended: ScenarioResult | DrillEnded | RunSeries) -> Verdict:
-    match ended:
+def verdict_of(result: ScenarioResult | DrillEnded | RunSeries) -> Verdict:
+    match result:
         case ScenarioResult():
-            return Verdict(verdict_from_reasons(_run_reasons(ended)).reasons, ended.is_trial)
+            return Verdict(verdict_from_reasons(_run_reasons(result)).reasons, result.is_trial)
         case DrillEnded():
-            return verdict_from_reasons(ended.reasons)
+            return verdict_from_reasons(result.reasons)
         case RunSeries():
-            return verdict_from_reasons(_series_reasons(ended))
+            return verdict_from_reasons(_series_reasons(result))
 
 
 def verdict_from_reasons(reasons: Iterable[ExitReason]) -> Verdict:
@@ -179,17 +180,17 @@ def trial_reasons(result: ScenarioResult) -> list[ExitReason]:
     return [reason for reason in verdict_of(result).reasons if reason.code not in expected]
 
 
-def capacity_reasons(series: RunSeries, found: Capacity) -> Iterator[ExitReason]:
-    yield from (ExitReason(EXIT_THRESHOLD, text, THRESHOLD_FAILED) for text in found.unmet)
-    if found.rps is None:
-        measured = found.failing is not None and not (found.generator_bound or series.stopped_early)
-        yield ExitReason(EXIT_THRESHOLD if measured else EXIT_INCONCLUSIVE, found.sentence, "no rate sustained")
-    elif found.generator_bound:
+def capacity_reasons(series: RunSeries, capacity: Capacity) -> Iterator[ExitReason]:
+    yield from (ExitReason(EXIT_THRESHOLD, text, THRESHOLD_FAILED) for text in capacity.unmet)
+    if capacity.rps is None:
+        measured = capacity.failing is not None and not (capacity.generator_bound or series.stopped_early)
+        yield ExitReason(EXIT_THRESHOLD if measured else EXIT_INCONCLUSIVE, capacity.sentence, "no rate sustained")
+    elif capacity.generator_bound:
         yield ExitReason(
-            EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK, found.sentence, GENERATOR_BOUND
+            EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK, capacity.sentence, GENERATOR_BOUND
         )
-    elif found.cut_short:
-        yield ExitReason(EXIT_OK, found.cut_short, STOPPED_EARLY if series.stopped_early else "limit not found")
+    elif capacity.cut_short:
+        yield ExitReason(EXIT_OK, capacity.cut_short, STOPPED_EARLY if series.stopped_early else "limit not found")
 
 
 def _series_reasons(series: RunSeries) -> Iterator[ExitReason]:
@@ -207,9 +208,9 @@ def _series_reasons(series: RunSeries) -> Iterator[ExitReason]:
         )
 
 
-def drill_load_reasons(load: ScenarioResult) -> list[ExitReason]:
+def drill_load_reasons(load_result: ScenarioResult) -> list[ExitReason]:
     """Return the failures and warnings of a drill's background load that also apply to the drill itself."""
     # a locustfile can fail while the rounds, which the probe measures, pass
-    of_locustfile = any(finding.check == LOCUSTFILE for finding in load.findings)
-    found = [one for one in verdict_of(load).reasons if of_locustfile or one.code != EXIT_NO_SUCCESS]
+    of_locustfile = any(finding.check == LOCUSTFILE for finding in load_result.findings)
+    found = [one for one in verdict_of(load_result).reasons if of_locustfile or one.code != EXIT_NO_SUCCESS]
     return [replace(one, text=f"{DRILL_NAME}: {one.text}") for one in found]

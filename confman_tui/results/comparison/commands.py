@@ -24,12 +24,12 @@ from confman_tui.settings.setting import COMPARE, PROGRAM
 SIDE_SEPARATOR = ".."
 _USAGE = f"{PROGRAM} {COMPARE} takes two runs, or two labels, as A B or A{SIDE_SEPARATOR}B"
 
-_Key = tuple[str, str, int | None, int]
-"""Runs are compared if they have the same kind, scenario, payload size and step number in their series."""
+_PairKey = tuple[str, str, int | None, int]
+"""(kind, scenario, payload bytes, step number in the series). Old and new runs with equal keys are compared."""
 
 
 def run_compare(settings: Settings) -> tuple[str, int]:
-    """Return the text for stdout and the exit code, whose reason goes to stderr. Raises UsageError."""
+    """Return the comparison for stdout and the exit code, whose reason goes to stderr. Raises UsageError."""
     store = RunStore(settings.output_dir)
     old, new = sides_of(store, settings.words)
     if settings.json and settings.markdown:
@@ -83,22 +83,22 @@ def compare_all(
     return sorted(comparisons, key=lambda one: one.old.started), problems
 
 
-def _key_text(key: _Key) -> str:
+def _key_text(key: _PairKey) -> str:
     kind, scenario, payload, number = key
     of = f" with {payload:,} bytes" if payload is not None else ""
     return f"{scenario or kind}{of}{f' (step {number})' if number > 1 else ''}"
 
 
-def _group_by_key(families: Callable[[Path], Families], runs: Sequence[StoredRun]) -> dict[_Key, list[StoredRun]]:
+def _group_by_key(index_of: Callable[[Path], Families], runs: Sequence[StoredRun]) -> dict[_PairKey, list[StoredRun]]:
     whole: dict[str, StoredRun] = {}
     # Two searches try different rates, so only their results are compared.
     searches = {run.id for run in runs if run.manifest.objective}
     for run in runs:
         if run.id not in whole and run.manifest.parent not in searches:
             whole |= {
-                one.id: one for one in run.siblings(_repeats_and_steps(families(run.folder.parent), run.manifest))
+                one.id: one for one in run.siblings(_repeats_and_steps(index_of(run.folder.parent), run.manifest))
             }
-    found: dict[_Key, list[StoredRun]] = {}
+    found: dict[_PairKey, list[StoredRun]] = {}
     numbers: dict[tuple[str, str, int | None], int] = {}
     for run in sorted(whole.values(), key=lambda run: (run.manifest.started, run.id)):
         manifest = run.manifest

@@ -1,4 +1,4 @@
-"""The one table of properties in which two runs can differ, and what each difference means for a comparison."""
+"""Lists the properties in which two runs can differ, and decides what each difference means for a comparison."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _MEMORY_TOLERANCE = 0.05
 _PACKAGES = ("confman-tui", "locust", "gevent", "geventhttpclient", "python")
 """Packages whose versions may affect the results."""
 
-_Property = Callable[[Manifest], str | None]
+_PropertyGetter = Callable[[Manifest], str | None]
 """Returns one property of a run as text; None if unknown."""
 
 
@@ -32,34 +32,34 @@ class DifferenceKind(Enum):
     BUILD = auto()
     """The server version or commit differs. It is treated like `CLUSTER`, but does not count as a changed setting."""
     MINOR = auto()
-    """It may affect the results a little, and gets a note."""
+    """The difference may affect the results a little, so the comparison gets a note."""
 
 
-def _bytes(count: int | None) -> str | None:
+def _bytes_text(count: int | None) -> str | None:
     return None if count is None else f"{count:,} bytes"
 
 
-def _on_off(value: bool | None) -> str | None:
+def _on_off_text(value: bool | None) -> str | None:
     return None if value is None else "on" if value else "off"
 
 
-def _rate(run: Manifest) -> str:
+def _rate_text(run: Manifest) -> str:
     return "none" if run.rate is None else f"{run.rate:g} requests/s"
 
 
-def _version(package: str) -> _Property:
+def _version_getter(package: str) -> _PropertyGetter:
     return lambda run: run.versions.get(package)
 
 
-_PROPERTIES: dict[DifferenceKind, dict[str, _Property]] = {
+_PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
     DifferenceKind.LOAD: {
         "scenario": lambda run: run.of_scenario or run.scenario or None,
         "workload": lambda run: run.workload or "built-in",
         "tier": lambda run: run.tier or None,
         "users": lambda run: None if run.users is None else f"{run.users:,}",
-        "rate": _rate,
+        "rate": _rate_text,
         "objective": lambda run: run.objective or "none",
-        "payload": lambda run: _bytes(run.payload_bytes),
+        "payload": lambda run: _bytes_text(run.payload_bytes),
         "kind of payload": lambda run: run.payload_kind,
         "--protocol": lambda run: run.protocol,
         "--reads": lambda run: run.reads,
@@ -77,11 +77,11 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _Property]] = {
         "system": lambda run: run.cluster.system,
         "cluster": lambda run: "demo" if run.cluster.demo else " ".join(sorted(run.cluster.nodes)) or None,
         "nodes": lambda run: f"{len(run.cluster.nodes)}" if run.cluster.nodes else None,
-        "fsync": lambda run: _on_off(run.cluster.fsync),
+        "fsync": lambda run: _on_off_text(run.cluster.fsync),
         "election timeout": lambda run: "{}-{} ms".format(*ms) if (ms := run.cluster.election_timeout_ms) else None,
         "heartbeat": lambda run: f"{run.cluster.heartbeat_ms} ms" if run.cluster.heartbeat_ms else None,
         "round-trip time": lambda run: f"{run.cluster.rtt_ms} ms" if run.cluster.demo else None,
-        "relay": lambda run: _on_off(run.cluster.relay) if run.cluster.demo else None,
+        "relay": lambda run: _on_off_text(run.cluster.relay) if run.cluster.demo else None,
     },
     DifferenceKind.BUILD: {
         "server version": lambda run: run.cluster.server_version or None,
@@ -93,7 +93,7 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _Property]] = {
         "workers": lambda run: f"{run.workers}",
         "--request-timeout": lambda run: None if run.request_timeout_s is None else f"{run.request_timeout_s:g} s",
         "--poll-timeout": lambda run: None if run.poll_timeout_s is None else f"{run.poll_timeout_s:g} s",
-        **{name: _version(name) for name in _PACKAGES},
+        **{name: _version_getter(name) for name in _PACKAGES},
     },
 }
 
@@ -103,7 +103,7 @@ def differences(old: Sequence[Manifest], new: Sequence[Manifest], old_side: Side
     unknown on one side counts as equal. The runs within one side must also have the same cluster settings."""
     reasons = _load_differences(old, new)
     for name, describe in _PROPERTIES[DifferenceKind.CLUSTER].items():
-        if any(len(_values(describe, side)) > 1 for side in (old, new)):
+        if any(len(_distinct_values(describe, side)) > 1 for side in (old, new)):
             reasons += _difference_texts({name: describe}, old, new)
     entries = _pair_if_beyond_tolerance(old_side.entries_before, new_side.entries_before, _KEY_COUNT_TOLERANCE)
     if entries is not None:
@@ -133,12 +133,12 @@ def differing_properties(
         (
             role,
             name,
-            _join_values(_values(describe, old)) or "unknown",
-            _join_values(_values(describe, new)) or "unknown",
+            _join_values(_distinct_values(describe, old)) or "unknown",
+            _join_values(_distinct_values(describe, new)) or "unknown",
         )
         for role in (DifferenceKind.CLUSTER, DifferenceKind.BUILD, DifferenceKind.LOAD, DifferenceKind.MINOR)
         for name, describe in _PROPERTIES[role].items()
-        if len(_values(describe, (*old, *new))) > 1
+        if len(_distinct_values(describe, (*old, *new))) > 1
     ]
 
 
@@ -160,10 +160,12 @@ def _load_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[
     return reasons
 
 
-def _difference_texts(properties: dict[str, _Property], old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
+def _difference_texts(
+    getters: dict[str, _PropertyGetter], old: Sequence[Manifest], new: Sequence[Manifest]
+) -> list[str]:
     reasons = []
-    for name, describe in properties.items():
-        before, after = _values(describe, old), _values(describe, new)
+    for name, describe in getters.items():
+        before, after = _distinct_values(describe, old), _distinct_values(describe, new)
         if before and after and len({*before, *after}) > 1:
             reasons.append(f"{name}: {_join_values(before)} against {_join_values(after)}")
         elif many := next((side for side in (before, after) if len(side) > 1), None):
@@ -171,7 +173,7 @@ def _difference_texts(properties: dict[str, _Property], old: Sequence[Manifest],
     return reasons
 
 
-def _values(describe: _Property, runs: Sequence[Manifest]) -> list[str]:
+def _distinct_values(describe: _PropertyGetter, runs: Sequence[Manifest]) -> list[str]:
     return [*dict.fromkeys(filter(None, map(describe, runs)))]
 
 

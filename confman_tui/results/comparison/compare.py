@@ -36,26 +36,23 @@ from confman_tui.results.verdict import State, label_of
 
 
 @dataclass(slots=True)
-class _Pooled:
+class _PooledSamples:
     """The samples collected from all old runs, or from all new runs, of a comparison."""
 
     manifests: list[Manifest] = field(default_factory=list)
     samples: list[Sample] = field(default_factory=list)
     faults: set[str] = field(default_factory=set)
     """The fault kinds that caused the elections; an empty string means no injected fault."""
-    histograms: list[str] = field(default_factory=list)
-    """The encoded latency histogram of each scenario run."""
+    latency_histograms: list[str] = field(default_factory=list)
     lost: int = 0
-    """Number of acknowledged writes that were lost or diverged."""
+    """The number of acknowledged writes that were lost or diverged."""
     notes: list[str] = field(default_factory=list)
 
 
 def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: bool = False) -> RunComparison:
-    """Compare two non-empty, disjoint sets of runs of one scenario, or of drills, metric by metric.
-
-    Each run or drill round is one sample. Damaged or stopped runs are left out with a note if there are others. Raises
-    NotComparableError unless ``anyway`` is set, and UsageError for unusable sides.
-    """
+    """Compare two non-empty, disjoint sets of runs of one scenario, or of drills, metric by metric. Each run or drill
+    round is one sample. Damaged or stopped runs are left out with a note if there are others. Raises UsageError for
+    unusable sides, and NotComparableError if their load differs, unless ``anyway`` (``--anyway``) is set."""
     _validate_sides(old, new)
     before, after = _pool_runs(old), _pool_runs(new)
     old_side, new_side = _summarize_side(before), _summarize_side(after)
@@ -90,10 +87,10 @@ def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: 
     return RunComparison(name, old_side, new_side, compared, tuple(reasons), remarked, changed, failures)
 
 
-def _failed_runs_note(side: str, runs: Sequence[StoredRun]) -> list[str]:
+def _failed_runs_note(side_name: str, runs: Sequence[StoredRun]) -> list[str]:
     failed = [run.manifest.figures.verdict for run in runs if run.manifest.figures.state == State.FAILED]
     why = one_line(", ".join(dict.fromkeys(map(label_of, failed))), 200)
-    return [f"{len(failed)} of {len(runs)} {side} runs failed: {why}"] if failed else []
+    return [f"{len(failed)} of {len(runs)} {side_name} runs failed: {why}"] if failed else []
 
 
 def _validate_sides(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
@@ -113,8 +110,8 @@ def _validate_sides(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
         )
 
 
-def _pool_runs(runs: Sequence[StoredRun]) -> _Pooled:
-    pooled, left_out = _Pooled(), list[str]()
+def _pool_runs(runs: Sequence[StoredRun]) -> _PooledSamples:
+    pooled, left_out = _PooledSamples(), list[str]()
     for run in sorted(runs, key=lambda one: one.manifest.started):
         try:
             {"drill": _add_drill, "series": _add_capacity}.get(run.manifest.kind, _add_scenario)(pooled, run)
@@ -138,7 +135,7 @@ def _pool_runs(runs: Sequence[StoredRun]) -> _Pooled:
     return pooled
 
 
-def _add_scenario(pooled: _Pooled, run: StoredRun) -> None:
+def _add_scenario(pooled: _PooledSamples, run: StoredRun) -> None:
     result = run.result()
     if result is None:
         why = "its summary is missing" if run.manifest.complete else "it was aborted"
@@ -147,14 +144,14 @@ def _add_scenario(pooled: _Pooled, run: StoredRun) -> None:
     samples = (run_sample(result),) if run.manifest.group else repetition_samples(result)
     pooled.manifests.append(run.manifest)
     pooled.samples += samples
-    pooled.histograms.append(result.outcome.histogram)
+    pooled.latency_histograms.append(result.outcome.histogram)
     pooled.faults |= {str(one.fault.kind) if one.fault else "" for one in result.elections if not one.stalled}
     pooled.notes += _reliability_notes(run.id, result)
     if result.verification is not None:
         pooled.lost += result.verification.lost + result.verification.diverged
 
 
-def _add_capacity(pooled: _Pooled, run: StoredRun) -> None:
+def _add_capacity(pooled: _PooledSamples, run: StoredRun) -> None:
     series = run.series()
     if series is None or (found := series.capacity) is None or not series.points:
         raise UsageError(f"{run.id} has no results: it was aborted")
@@ -166,7 +163,7 @@ def _add_capacity(pooled: _Pooled, run: StoredRun) -> None:
     pooled.lost += sum(one.verification.lost + one.verification.diverged for one in results if one.verification)
 
 
-def _add_drill(pooled: _Pooled, run: StoredRun) -> None:
+def _add_drill(pooled: _PooledSamples, run: StoredRun) -> None:
     ended = run.drill()
     rounds: list[DrillRound] = [] if ended is None else [round_ for round_ in ended.rounds if round_.judged]
     if ended is None or not rounds:
@@ -178,20 +175,20 @@ def _add_drill(pooled: _Pooled, run: StoredRun) -> None:
         pooled.lost += ended.verification.lost + ended.verification.diverged
 
 
-def _reliability_notes(id: str, result: ScenarioResult) -> list[str]:
+def _reliability_notes(run_id: str, result: ScenarioResult) -> list[str]:
     notes = []
     if result.generator_bound is not None:
-        notes.append(f"{id}: the generator, not the cluster, was the limit: {result.generator_bound.reason}")
+        notes.append(f"{run_id}: the generator, not the cluster, was the limit: {result.generator_bound.reason}")
     if result.outcome.invalid:
-        notes.append(f"{id}: the results are invalid: {result.outcome.invalid}")
+        notes.append(f"{run_id}: the results are invalid: {result.outcome.invalid}")
     return notes
 
 
-def _is_drill(pooled: _Pooled) -> bool:
+def _is_drill(pooled: _PooledSamples) -> bool:
     return pooled.manifests[0].kind == "drill"
 
 
-def _summarize_side(pooled: _Pooled) -> Side:
+def _summarize_side(pooled: _PooledSamples) -> Side:
     labels = {run.label for run in pooled.manifests}
     entries = [sample.entries_before for sample in pooled.samples if sample.entries_before is not None]
     return Side(
@@ -202,16 +199,16 @@ def _summarize_side(pooled: _Pooled) -> Side:
         entries_before=sum(entries) / len(entries) if entries else None,
         sample_kind="round" if _is_drill(pooled) else "run",
         manifests=tuple(pooled.manifests),
-        histograms=tuple(pooled.histograms),
+        histograms=tuple(pooled.latency_histograms),
     )
 
 
-def _comparison_name(before: _Pooled, after: _Pooled) -> str:
+def _comparison_name(before: _PooledSamples, after: _PooledSamples) -> str:
     names = [side.manifests[0].scenario or side.manifests[0].kind for side in (before, after)]
     return " against ".join(dict.fromkeys(one_line(name, 60) for name in names))
 
 
-def _metrics_to_compare(before: _Pooled, after: _Pooled) -> list[ComparedMetric]:
+def _metrics_to_compare(before: _PooledSamples, after: _PooledSamples) -> list[ComparedMetric]:
     """Return the metrics to compare. If all runs have reads and writes, their latencies are compared separately."""
     samples = (*before.samples, *after.samples)
     there = {name for sample in samples for name, value in sample.values.items() if value is not None}
@@ -220,17 +217,17 @@ def _metrics_to_compare(before: _Pooled, after: _Pooled) -> list[ComparedMetric]
     return [metric for metric in METRICS if metric.name in there and metric not in left_out]
 
 
-def _drill_fault_differences(before: _Pooled, after: _Pooled) -> list[str]:
+def _drill_fault_differences(before: _PooledSamples, after: _PooledSamples) -> list[str]:
     if not _is_drill(before) or before.faults == after.faults:
         return []
     return [f"faults: {_fault_kinds_text(before)} against {_fault_kinds_text(after)}"]
 
 
-def _fault_kinds_text(pooled: _Pooled) -> str:
+def _fault_kinds_text(pooled: _PooledSamples) -> str:
     return " and ".join(sorted(fault or "no injected fault" for fault in pooled.faults))
 
 
-def _lost_writes_note(before: _Pooled, after: _Pooled) -> list[str]:
+def _lost_writes_note(before: _PooledSamples, after: _PooledSamples) -> list[str]:
     """Report any lost write: unlike other metrics, lost writes have no noise."""
     if not (before.lost or after.lost):
         return []

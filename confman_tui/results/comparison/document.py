@@ -48,9 +48,8 @@ def _side_json(side: Side) -> dict[str, Any]:
 
 
 def _metric_json(compared: MetricComparison) -> dict[str, Any]:
-    """Serialize a metric's comparison. ``change`` is relative (0.03 is 3 % more) or, for a failure rate, the
-    difference. ``shift`` is the absolute change in the metric's unit, and ``p_together`` is ``p`` corrected for
-    multiple tests."""
+    """Serialize a metric's comparison. ``change`` is relative (0.03 is 3 % more) or, for a failure rate, absolute;
+    ``shift`` is in the metric's unit, and ``p_together`` is ``p`` corrected for multiple tests."""
     return {
         "metric": compared.metric.name,
         "unit": str(compared.metric.unit),

@@ -37,11 +37,11 @@ _ELECTION_STEP_LABELS = {
 }
 
 
-def _latency_metrics(kind: str) -> tuple[ComparedMetric, ...]:
-    prefix = f"{kind} " if kind else ""
+def _latency_metrics(request_kind: str) -> tuple[ComparedMetric, ...]:
+    prefix = f"{request_kind} " if request_kind else ""
     return tuple(
         ComparedMetric(
-            name=f"{kind}_{name}_us" if kind else f"{name}_us",
+            name=f"{request_kind}_{name}_us" if request_kind else f"{name}_us",
             label=prefix + _PERCENTILE_LABELS.get(name, name),
             unit=ComparisonUnit.MICROSECONDS,
             min_change=MIN_CHANGE if name == "p50" else MIN_TAIL_CHANGE,
@@ -94,11 +94,10 @@ MetricValues = Mapping[str, float | None]
 
 @dataclass(frozen=True, slots=True)
 class Sample:
-    """One sample of all metrics: a run, or a round of a drill."""
+    """The values of all metrics in one run or drill round, which ``started`` at this time in epoch seconds."""
 
     values: MetricValues
     started: float
-    """In seconds since the epoch."""
     entries_before: int | None
     """The number of keys in the cluster when the run started; None if unknown."""
     completed: bool = True
@@ -120,7 +119,7 @@ def run_sample(result: ScenarioResult) -> Sample:
 
 
 def repetition_samples(result: ScenarioResult) -> tuple[Sample, ...]:
-    """Return a sample per repeat. Only some percentiles are saved for all but the last run."""
+    """Return a sample per repeat. Earlier repeats have fewer percentiles than the last, because fewer are saved."""
     if not result.repeats:
         return (run_sample(result),)
     return (*(_repetition_sample(result, run) for run in result.repeats[:-1]), run_sample(result))
@@ -142,8 +141,8 @@ def _repetition_sample(result: ScenarioResult, run: Repetition) -> Sample:
     return Sample(values, run.started, _none_if_negative(run.entries_before), not run.stopped_early)
 
 
-def round_sample(round_: DrillRound, started: float, entries_before: int | None) -> Sample:
-    return Sample(round_metrics(round_), round_.fault.at if round_.fault else started, entries_before)
+def round_sample(round_: DrillRound, drill_started: float, keys_before: int | None) -> Sample:
+    return Sample(round_metrics(round_), round_.fault.at if round_.fault else drill_started, keys_before)
 
 
 def _overall_latencies(outcome: RunOutcome) -> dict[str, float | None]:
@@ -189,5 +188,5 @@ def _share(part: int, whole: int) -> float | None:
     return part / whole if whole else None
 
 
-def _none_if_negative(entries: int) -> int | None:
-    return entries if entries >= 0 else None
+def _none_if_negative(key_count: int) -> int | None:
+    return key_count if key_count >= 0 else None

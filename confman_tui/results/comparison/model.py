@@ -14,7 +14,7 @@ class ComparisonVerdict(StrEnum):
     BETTER = "better"
     WORSE = "worse"
     NO_DIFFERENCE = "no difference shown"
-    """The change is within the runs' own spread, or too small to matter. There may still be one."""
+    """The change is within the run-to-run noise, or too small to matter; the runs may still differ."""
     TOO_FEW = "too few runs to say"
     """There are so few runs that no change, however large, could be distinguished from chance."""
 
@@ -28,10 +28,10 @@ class ComparisonUnit(StrEnum):
 
 
 class SignificanceTest(StrEnum):
+    """Welch's t-test is for means, such as throughput; Mann-Whitney (with Hodges-Lehmann shift) is for the rest."""
+
     WELCH = "Welch"
-    """Welch's t-test, for metrics that are themselves means, such as throughput."""
     MANN_WHITNEY = "Mann-Whitney"
-    """The Mann-Whitney U test, for all other metrics. The size of a change is the Hodges-Lehmann estimate."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,16 +68,16 @@ class MetricComparison:
     """The difference of means or the Hodges-Lehmann shift, in the metric's unit; None if a side has no value."""
     shift_low: float | None
     shift_high: float | None
-    """The 95 % interval of `shift`, which excludes 0 only if better or worse; None with too few values."""
+    """The 95 % interval of `shift`; it includes 0 unless the verdict is better or worse. None with too few values."""
     p: float | None
-    """The probability of such a change by chance, for this metric alone; None with too few values."""
+    """The p-value of the test of this metric alone; None with too few values."""
     p_together: float | None
     """The p-value corrected for testing many metrics, which decides the verdict; None if it can't be computed."""
     verdict: ComparisonVerdict
 
     @property
     def change(self) -> float | None:
-        """`shift` relative to the old value (0.03 is 3 % more; None if that is 0), or `shift` itself for a share."""
+        """`shift` divided by the old value (0.03 is 3 % more; None if `old` is 0). For a failure rate, just `shift`."""
         return self._as_change(self.shift)
 
     @property
@@ -97,16 +97,15 @@ class MetricComparison:
 
 @dataclass(frozen=True, slots=True)
 class Side:
-    """The old runs or the new runs of a comparison."""
+    """The old runs or the new runs of a comparison. ``ids`` are the IDs of the saved runs, oldest first."""
 
     ids: tuple[str, ...]
-    """The IDs of the saved runs, oldest first."""
     label: str
-    """Their common label; empty if they differ or have none."""
+    """The label that all the runs share; empty if their labels differ or they have none."""
     runs: int
     """The number of samples: one per repeat or checked drill round."""
     started: float
-    """When the first of them began, in seconds since the epoch."""
+    """When the oldest run began, in seconds since the epoch."""
     entries_before: float | None
     """The mean number of keys at the start of a run; None if unknown."""
     sample_kind: str = "run"
@@ -128,7 +127,7 @@ class RunComparison:
     """The comparison of two sets of runs, metric by metric."""
 
     name: str
-    """The title: the scenario (``write-10u``), ``drill``, or with ``--anyway`` ``write-10u against read-10u``."""
+    """The scenario (``write-10u``), ``drill`` or, if ``--anyway`` compared two scenarios, both names."""
     old: Side
     new: Side
     metrics: tuple[MetricComparison, ...]
@@ -138,7 +137,7 @@ class RunComparison:
     experiment: tuple[str, ...] = ()
     """What differs in the cluster under test, such as ``fsync: off against on``."""
     failures: tuple[str, ...] = ()
-    """One sentence for the old and one for the new runs if any of them failed, with the count and the reasons."""
+    """One sentence for each side that has failed runs, with their count and the reasons."""
 
     def with_verdict(self, verdict: ComparisonVerdict) -> tuple[MetricComparison, ...]:
         return tuple(one for one in self.metrics if one.verdict is verdict)

@@ -21,7 +21,7 @@ def compare_metrics(
     (so that at most 5 % of equal pairs differ in any metric), and it reaches `ComparedMetric.min_change`. With too few
     samples for the joint test, only means are checked, by Welch's test, at the same error rate.
     """
-    shifts = [_shift(metric, _values(metric, old), _values(metric, new)) for metric in metrics]
+    shifts = [_estimate_shift(metric, _known_values(metric, old), _known_values(metric, new)) for metric in metrics]
     if has_enough_runs(len(old), len(new)):
         measured = [
             MetricSamples(
@@ -36,16 +36,16 @@ def compare_metrics(
     else:
         together = _holm_corrected_p(metrics, shifts)
     return tuple(
-        _compare_metric(metric, _values(metric, old), _values(metric, new), shift, chance)
+        _compare_metric(metric, _known_values(metric, old), _known_values(metric, new), shift, chance)
         for metric, shift, chance in zip(metrics, shifts, together, strict=True)
     )
 
 
-def _values(metric: ComparedMetric, rows: Sequence[MetricValues]) -> tuple[float, ...]:
-    return tuple(value for row in rows if (value := row.get(metric.name)) is not None)
+def _known_values(metric: ComparedMetric, samples: Sequence[MetricValues]) -> tuple[float, ...]:
+    return tuple(value for row in samples if (value := row.get(metric.name)) is not None)
 
 
-def _shift(metric: ComparedMetric, old: Sequence[float], new: Sequence[float]) -> Shift | None:
+def _estimate_shift(metric: ComparedMetric, old: Sequence[float], new: Sequence[float]) -> Shift | None:
     if not old or not new:
         return None
     return welch(old, new) if metric.method is SignificanceTest.WELCH else mann_whitney(old, new)
@@ -66,12 +66,12 @@ def _holm_corrected_p(metrics: Sequence[ComparedMetric], shifts: Sequence[Shift 
 
 
 def _compare_metric(
-    metric: ComparedMetric, old: tuple[float, ...], new: tuple[float, ...], shift: Shift | None, together: float | None
+    metric: ComparedMetric, old: tuple[float, ...], new: tuple[float, ...], shift: Shift | None, joint_p: float | None
 ) -> MetricComparison:
     middle = fmean if metric.method is SignificanceTest.WELCH else median
     if metric.method is SignificanceTest.MANN_WHITNEY and not has_enough_runs(len(old), len(new)):
         # there may be few samples in total, or few with this metric
-        together = None
+        joint_p = None
     compared = MetricComparison(
         metric=metric,
         old_values=old,
@@ -82,7 +82,7 @@ def _compare_metric(
         shift_low=shift.low if shift else None,
         shift_high=shift.high if shift else None,
         p=shift.p if shift else None,
-        p_together=together,
+        p_together=joint_p,
         verdict=ComparisonVerdict.TOO_FEW,
     )
     return _with_verdict(compared, shift)

@@ -97,11 +97,11 @@ def _only_tail_latency_changed_note(comparison: RunComparison) -> str:
     return "".join(f"; {text}" for text in found)
 
 
-def side_text(name: str, side: Side) -> str:
+def side_text(side_name: str, side: Side) -> str:
     when = datetime.fromtimestamp(side.started).strftime("%Y-%m-%d %H:%M")
     runs = f"{side.runs} {side.sample_kind}{'s' if side.runs != 1 else ''}"
     entries = "" if side.entries_before is None else f", {side.entries_before:,.0f} keys at start"
-    return f"{name}: {one_line(side.title, 120)}, {runs} from {when}{entries}"
+    return f"{side_name}: {one_line(side.title, 120)}, {runs} from {when}{entries}"
 
 
 def worse_metrics_text(comparisons: Sequence[RunComparison]) -> str:

@@ -25,11 +25,11 @@ Row = dict[str, str | None]
 """Cells by column name; None for cells missing from a short line."""
 
 
-def read_table(data: bytes, needed: Collection[str], others: Collection[str] = ()) -> Iterator[Row]:
-    """Yield the non-blank rows, with numbers in Python's notation. ``needed`` columns are required and ``others`` are
-    optional. Raises ValueError for a missing column or ambiguous number; prefix its message with the file name."""
+def read_table(data: bytes, required: Collection[str], optional: Collection[str] = ()) -> Iterator[Row]:
+    """Yield the non-blank rows, with numbers in Python's notation, given the required and optional column names. Raises
+    ValueError for a missing column or ambiguous number; the caller adds the file name to the message."""
     text = _decode(data)
-    separator, above, names = _heading(text, needed, others)
+    separator, above, names = _find_heading(text, required, optional)
     rows = list(islice(_numbered_rows(text, separator), above + 1, None))
     rewrite = _NumberNormalizer(rows, separator)
     for _, cells in rows:
@@ -59,19 +59,19 @@ def _numbered_rows(text: str, separator: str) -> Iterator[tuple[int, list[str]]]
         raise ValueError(f"is not a CSV table: {error} (line {reader.line_num})") from None
 
 
-def _heading(text: str, needed: Collection[str], others: Collection[str]) -> tuple[str, int, list[str]]:
+def _find_heading(text: str, required: Collection[str], optional: Collection[str]) -> tuple[str, int, list[str]]:
     """Return the separator, the number of rows above the heading, and the column names."""
-    known = {name.casefold(): name for name in (*needed, *others)}
-    best: tuple[str, ...] = tuple(needed)
+    known = {name.casefold(): name for name in (*required, *optional)}
+    best: tuple[str, ...] = tuple(required)
     for separator in _SEPARATORS:
         for above, (_, cells) in enumerate(islice(_numbered_rows(text, separator), _MAX_ROWS_ABOVE_HEADING)):
             names = [known.get(cell.strip().casefold(), cell.strip()) for cell in cells]
-            missing = tuple(name for name in needed if name not in names)
+            missing = tuple(name for name in required if name not in names)
             if not missing:
                 return separator, above, names
             best = min(best, missing, key=len)
-    if len(best) == len(needed):
-        raise ValueError(f"has no heading with the columns {', '.join(needed)}")
+    if len(best) == len(required):
+        raise ValueError(f"has no heading with the columns {', '.join(required)}")
     raise ValueError(f"has no column {' and no column '.join(best)}")
 
 

@@ -1,5 +1,4 @@
-"""Converts a drill to and from ``_drill.json``, ``_drill_rounds.csv`` and ``--json``. File errors raise
-ResultsError."""
+"""Writes and reads ``_drill.json``, and writes ``_drill_rounds.csv``. File errors raise ResultsError."""
 
 from __future__ import annotations
 
@@ -46,7 +45,6 @@ _COLUMNS = (
 
 
 def _round_document(round_: DrillRound) -> dict[str, Any]:
-    """Serialize one round of a drill: its fault, election, metrics and the node's recovery."""
     fault, election = round_.fault, round_.election
     return {
         "round": round_.number,
@@ -68,49 +66,49 @@ def _round_document(round_: DrillRound) -> dict[str, Any]:
 
 
 def drill_document(
-    ended: DrillEnded, cluster: Mapping[str, Any] | None = None, tier: str | None = None
+    drill: DrillEnded, cluster: Mapping[str, Any] | None = None, tier: str | None = None
 ) -> dict[str, Any]:
     return {
         "version": __version__,
         "cluster": None if cluster is None else cluster_document(cluster),
         "tier": tier,
-        "rounds": [_round_document(round_) for round_ in ended.rounds],
-        "rolling_restart": _rolling_restart_document(ended) if ended.rolling else None,
-        "protocol": ended.protocol,
-        "requests": ended.requests,
-        "failures": ended.failures,
-        "client_stall_s": ended.client_stall_s,
-        "stalled_users": ended.stalled_users,
-        "spread": distributions(ended.rounds),
-        "verification": verification_document(ended.verification),
-        "reads_verdict": reads_document(ended.reads_verdict),
-        "availability": to_json(ended.availability, 3),
-        "thresholds": to_json(ended.thresholds),
-        "verdict": ended.verdict,
-        **verdict_document(ended),
+        "rounds": [_round_document(round_) for round_ in drill.rounds],
+        "rolling_restart": _rolling_restart_document(drill) if drill.rolling else None,
+        "protocol": drill.protocol,
+        "requests": drill.requests,
+        "failures": drill.failures,
+        "client_stall_s": drill.client_stall_s,
+        "stalled_users": drill.stalled_users,
+        "spread": distributions(drill.rounds),
+        "verification": verification_document(drill.verification),
+        "reads_verdict": reads_document(drill.reads_verdict),
+        "availability": to_json(drill.availability, 3),
+        "thresholds": to_json(drill.thresholds),
+        "verdict": drill.verdict,
+        **verdict_document(drill),
     }
 
 
-def _rolling_restart_document(ended: DrillEnded) -> dict[str, Any]:
-    count, took_s = restart_progress(ended.rounds)
+def _rolling_restart_document(drill: DrillEnded) -> dict[str, Any]:
+    count, took_s = restart_progress(drill.rounds)
     return {
-        "members": ended.rounds[0].total,
+        "members": drill.rounds[0].total,
         "restarted": count,
         "duration_s": rounded(took_s, 1),
-        "without_writes_s": rounded(sum(downtimes(ended.rounds))),
+        "without_writes_s": rounded(sum(downtimes(drill.rounds))),
     }
 
 
 def save_drill(
-    ended: DrillEnded, directory: Path, tier: str, cluster: Mapping[str, Any] | None = None
+    drill: DrillEnded, directory: Path, tier: str, cluster: Mapping[str, Any] | None = None
 ) -> tuple[Path, ...]:
     """Write the drill's CSV and JSON files and return their paths. On an error, earlier files stay intact."""
-    document = drill_document(ended, cluster, tier)
+    document = drill_document(drill, cluster, tier)
     cells = [{name: row[name] for name in _COLUMNS} for row in document["rounds"]]
     table = write_rows(directory / f"{tier}-drill_rounds.csv", _COLUMNS, cells)
     rounds = [
         {**row, **_extra_fields_for_reloading(round_)}
-        for row, round_ in zip(document["rounds"], ended.rounds, strict=True)
+        for row, round_ in zip(document["rounds"], drill.rounds, strict=True)
     ]
     return table, write_json(directory / f"{tier}-drill.json", {**document, "rounds": rounds})
 
@@ -157,7 +155,7 @@ def read_drill(path: Path) -> DrillEnded:
         raise LeftOutError(f"{path} is not a drill of confman-tui") from error
 
 
-def _round_fields(row: Mapping[str, Any], rolling: bool) -> dict[str, Any]:
+def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str, Any]:
     fault, election = None, row["election"]
     if row["fault"] is not None:
         at = from_iso(row["fault_at"])
@@ -165,8 +163,10 @@ def _round_fields(row: Mapping[str, Any], rolling: bool) -> dict[str, Any]:
     return {
         **row,
         **{name: from_iso(row[name]) for name in ("began", "ended") if row.get(name)},
-        "rolling": rolling,
-        "downtime": (gap, row["uncertainty_s"]) if rolling and (gap := row["without_writes_s"]) is not None else None,
+        "rolling": is_rolling_restart,
+        "downtime": (gap, row["uncertainty_s"])
+        if is_rolling_restart and (gap := row["without_writes_s"]) is not None
+        else None,
         "number": row["round"],
         "fault": fault,
         "election": election_fields(election) if election is not None else None,

@@ -24,11 +24,11 @@ _COLUMNS = (
 _COLUMNS_MISSING_IN_EARLY_VERSIONS = {"detected_s", "writes_from_poll", "stalled", *_COLUMNS[_COLUMNS.index("cause") :]}
 
 
-def election_document(election: Election, first: float | None = None) -> dict[str, Any]:
-    """Serialize an election; its phases are in seconds from its start. The time ``first`` sets the UTC offset."""
+def election_document(election: Election, utc_offset_at: float | None = None) -> dict[str, Any]:
+    """Serialize an election, with phases in seconds from its start, in the UTC offset valid at ``utc_offset_at``."""
     document = to_json(election)
     fault = document["fault"] or {"kind": None, "node": None, "by": None}
-    document["origin"] = iso(election.origin, "microseconds", first)
+    document["origin"] = iso(election.origin, "microseconds", utc_offset_at)
     document.update(stalled=election.stalled, fault=fault["kind"], fault_node=fault["node"], fault_by=fault["by"])
     return {name: document[name] for name in _COLUMNS}
 

@@ -25,13 +25,15 @@ _CHUNK_BYTES = 1 << 16
 
 
 class RawEventLine(NamedTuple):
+    """A line's time in epoch seconds, the name of its event class, and the event's undecoded JSON fields."""
+
     at: float
     name: str
     fields: msgspec.Raw
 
 
 class EventLogHeader(msgspec.Struct):
-    """The first line of the file."""
+    """The event log's first line. ``started`` is in epoch seconds, and ``program`` is the writer's version."""
 
     confman_tui_events: int
     """The version of the file format."""
@@ -50,10 +52,10 @@ class UnknownEventError(EventLineError):
 class LineDecoder:
     """Decodes event log lines into instances of the given event classes."""
 
-    def __init__(self, kinds: Iterable[type]) -> None:
+    def __init__(self, event_classes: Iterable[type]) -> None:
         self._decode_envelope = msgspec.json.Decoder(tuple[float, str, msgspec.Raw]).decode
         self._decoders: dict[str, Callable[..., Any]] = {
-            kind.__name__: msgspec.json.Decoder(kind, dec_hook=_decode_path).decode for kind in kinds
+            kind.__name__: msgspec.json.Decoder(kind, dec_hook=_decode_path).decode for kind in event_classes
         }
 
     def split(self, line: bytes) -> tuple[float, str, msgspec.Raw]:
@@ -81,20 +83,19 @@ def _decode_path(kind: type, value: Any) -> Any:
 
 
 class EventLines:
-    """Reads a file of events. Damaged and unknown lines are skipped and counted."""
+    """Iterates over (epoch seconds, event) of an event log. Damaged lines or compressed blocks, and lines of an unknown
+    event class, are skipped and counted in `damaged` and `unknown`."""
 
     def __init__(self, path: Path, codec: LineDecoder) -> None:
         """Read the header. Raises ResultsError if the file is unreadable, too large or not an event log."""
         self.path = path
         self.codec = codec
         self.damaged = 0
-        """The number of damaged lines or compressed blocks that were skipped."""
         self.unknown = 0
-        """The number of lines that were skipped because their event class is unknown."""
         self.over_read_limit = False
         self.truncated = False
         """Whether the file's end is missing; known only after reading."""
-        self._compressed_data = self._read_whole()
+        self._compressed_data = self._read_file()
         first = next(self._unpacked_lines(), b"")
         try:
             header = msgspec.json.decode(first, type=EventLogHeader)
@@ -102,12 +103,10 @@ class EventLines:
             raise ResultsError(f"{path} is not an event log, or its beginning is damaged") from None
         self.version = header.confman_tui_events
         self.started = header.started
-        """The run's start, in seconds since the epoch."""
         self.program = header.program
-        """The program version that wrote the file, from its header."""
         self.damaged = 0
 
-    def _read_whole(self) -> bytes:
+    def _read_file(self) -> bytes:
         try:
             if not self.path.is_file():
                 raise ResultsError(f"{self.path} is missing: the run's events were not saved")
@@ -123,7 +122,7 @@ class EventLines:
 
     @property
     def remark(self) -> str:
-        """A remark on what was skipped; empty if nothing was."""
+        """A warning that says which parts of the file were skipped; empty if none were."""
         parts = []
         if self.has_newer_format:
             parts.append(f"it is of a newer version ({self.version}; this program reads {FORMAT_VERSION})")
@@ -214,6 +213,8 @@ class EventLines:
 
 
 class _GzipMember:
+    """Decompresses one member of a gzip file, from byte offset ``start``; iterating sets the offset `end`."""
+
     def __init__(self, data: bytes, start: int) -> None:
         self._data, self._start = data, start
         self.end = len(data)

@@ -1,5 +1,4 @@
-"""Writes JSON and CSV files atomically, and reads JSON with checked types and numbers. File errors raise
-ResultsError."""
+"""Writes JSON and CSV files atomically, and reads and validates JSON. File errors raise ResultsError."""
 
 from __future__ import annotations
 
@@ -32,16 +31,16 @@ _T = TypeVar("_T")
 
 def to_json(value: object, digits: int = 6) -> Any:
     """Convert a model value to JSON types, with floats rounded and non-finite ones as None."""
-    return _rounded(msgspec.to_builtins(value), digits)
+    return _round_floats(msgspec.to_builtins(value), digits)
 
 
-def _rounded(value: Any, digits: int) -> Any:
+def _round_floats(value: Any, digits: int) -> Any:
     if isinstance(value, float):
         return rounded(value, digits)
     if isinstance(value, dict):
-        return {key: _rounded(item, digits) for key, item in value.items()}
+        return {key: _round_floats(item, digits) for key, item in value.items()}
     if isinstance(value, list | tuple):
-        return [_rounded(item, digits) for item in value]
+        return [_round_floats(item, digits) for item in value]
     return value
 
 
@@ -59,15 +58,15 @@ def write_rows(path: Path, columns: Sequence[str], rows: Iterable[Mapping[str, A
     return path
 
 
-def read_json(path: Path, what: str) -> Any:
-    """Parse a JSON file; ``what`` names its kind in error messages. Raises ResultsError if it is unreadable or too
+def read_json(path: Path, file_kind: str) -> Any:
+    """Parse a JSON file; ``file_kind`` describes it in error messages. Raises ResultsError if it is unreadable or too
     large, and ValueError or RecursionError if it is not JSON."""
     try:
         found = path.stat()
         if not stat.S_ISREG(found.st_mode):  # reading a pipe would block
             raise ResultsError(f"{path} is not a regular file")
         if found.st_size > _MAX_FILE_BYTES:
-            raise ResultsError(f"{path} is larger than any {what} of confman-tui")
+            raise ResultsError(f"{path} is larger than any {file_kind} of confman-tui")
         data = path.read_bytes()
     except OSError as error:
         raise ResultsError(f"{path} can't be read: {os_error_text(error)}") from error
@@ -78,9 +77,9 @@ def read_json(path: Path, what: str) -> Any:
         return json.loads(decode_text(data))
 
 
-def from_json(fields: object, kind: type[_T]) -> _T:
+def from_json(fields: object, model_class: type[_T]) -> _T:
     """Build a model value from its fields. Raises ValueError for a wrong type or an implausible number."""
-    value = msgspec.convert(fields, kind)
+    value = msgspec.convert(fields, model_class)
     _check_numbers(msgspec.to_builtins(value))
     return value
 

@@ -1,4 +1,4 @@
-"""A cluster's health as JSON, for `status` and the events of `watch`."""
+"""Serializes a cluster's health as JSON, for the ``status`` command and the events of the ``watch`` command."""
 
 from __future__ import annotations
 

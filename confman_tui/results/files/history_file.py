@@ -32,7 +32,7 @@ class _Version(msgspec.Struct):
 
 
 class _Part(msgspec.Struct):
-    """One section of the file: a namespace's operations, from the run or from reading back."""
+    """One section of the file: a namespace's operations, from the run or from the verification (``read_back``)."""
 
     read_back: bool
     namespace: str
@@ -42,12 +42,14 @@ class _Part(msgspec.Struct):
 
 
 class _Header(_Version):
+    """The file's first line. ``faults`` are (kind, node, time), ``leaders_lost`` are (time, node), and times are epoch
+    seconds. Records refer to ``nodes``, key ``prefixes`` and ``keys`` by their index in these lists."""
+
     system: str
     started: float
     ended: float
     faults: list[tuple[FaultKind, str, float]]
     leaders_lost: list[tuple[float, str]]
-    """The time and the node for each loss of a leader."""
     nodes: list[str]
     prefixes: list[str]
     keys: list[str]

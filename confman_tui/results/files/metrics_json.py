@@ -12,10 +12,10 @@ from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.model import NodeMetrics
 
 
-def metrics_document(found: NodeMetrics) -> dict[str, Any]:
+def metrics_document(metrics: NodeMetrics) -> dict[str, Any]:
     """Serialize a node's metrics. Durations are in ms, and None for operations that never occurred."""
-    activity = found.activity
-    document = {"node": found.node, **to_json(activity, 3)}
+    activity = metrics.activity
+    document = {"node": metrics.node, **to_json(activity, 3)}
     for name in _duration_field_names(activity):
         durations: Durations = getattr(activity, name)
         document[name] = {**document[name], "mean_ms": rounded(durations.mean_ms, 3)} if durations.count else None

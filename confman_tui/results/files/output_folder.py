@@ -44,9 +44,9 @@ def os_error_text(error: OSError) -> str:
     return (error.strerror or str(error)).lower()
 
 
-def path_of(directory: Path, tier: str, scenario: str, kind: str) -> Path:
-    """Return a result file's path, such as ``small-write-1u_summary.json`` for the kind ``summary.json``."""
-    return directory / f"{tier}-{scenario}_{kind}"
+def path_of(directory: Path, tier: str, scenario: str, suffix: str) -> Path:
+    """Return a result file's path, such as ``small-write-1u_summary.json`` for the suffix ``summary.json``."""
+    return directory / f"{tier}-{scenario}_{suffix}"
 
 
 def check_writable(directory: Path) -> None:
@@ -99,12 +99,12 @@ def _is_stream(path: Path) -> bool:
         return False
 
 
-def copy_permissions(old: Path, new: Path) -> None:
+def copy_permissions(source: Path, target: Path) -> None:
     """Copy mode and ownership, as far as this user is allowed to."""
     with contextlib.suppress(OSError):
-        found = old.stat()
-        new.chmod(found.st_mode & 0o777)
-        os.chown(new, found.st_uid if os.geteuid() == 0 else -1, found.st_gid)
+        found = source.stat()
+        target.chmod(found.st_mode & 0o777)
+        os.chown(target, found.st_uid if os.geteuid() == 0 else -1, found.st_gid)
 
 
 @contextmanager
@@ -144,8 +144,7 @@ def replacing(path: Path) -> Iterator[TextIO]:
 
 
 def remove(path: Path) -> None:
-    """Remove a file left by an earlier run, if it exists, so that it is not taken for this run's. Raises
-    ResultsError."""
+    """Remove an earlier run's file, if any, so that it is not mistaken for this run's. Raises ResultsError."""
     try:
         path.unlink(missing_ok=True)
     except OSError as error:
@@ -157,11 +156,11 @@ def scratch_folder(directory: Path) -> Path:
     return directory / f"{_SCRATCH_PREFIX}{os.getpid()}"
 
 
-def publish(files: Mapping[Path, Path]) -> tuple[Path, ...]:
+def publish(target_by_source: Mapping[Path, Path]) -> tuple[Path, ...]:
     """Copy each existing file atomically to its target and return the targets. Raises ResultsError at the first error.
     (Hard links would let stock Locust's ``--csv``, or an editor, change the saved run.)"""
     placed = []
-    for file, target in files.items():
+    for file, target in target_by_source.items():
         copy = partial_of(target)
         try:
             sync_file(file)

@@ -28,23 +28,23 @@ def write_reads(directory: Path, tier: str, scenario: str, verdict: ReadsVerdict
     if verdict is None:
         remove(path)
         return None
-    return write_rows(path, _COLUMNS, [_row(stale, verdict.broken[0].at) for stale in verdict.broken])
+    return write_rows(path, _COLUMNS, [_csv_row(stale, verdict.broken[0].at) for stale in verdict.broken])
 
 
-def _row(stale: StaleRead, first: float) -> dict[str, Any]:
-    fault = stale.fault
+def _csv_row(stale_read: StaleRead, first_timestamp: float) -> dict[str, Any]:
+    fault = stale_read.fault
     return {
-        "at": iso(stale.at, "microseconds", first),
-        "node": stale.node,
-        "client": stale.client,
-        "key": stale.key,
-        "value": stale.value,
-        "newest": stale.newest,
-        "broke": "; ".join(stale.broke),
-        "age_s": rounded(stale.age_s, 6) if stale.age_s is not None else "",
-        "uncertainty_s": rounded(stale.uncertainty_s, 6) if stale.age_s is not None else "",
-        "ready": int(stale.ready),
+        "at": iso(stale_read.at, "microseconds", first_timestamp),
+        "node": stale_read.node,
+        "client": stale_read.client,
+        "key": stale_read.key,
+        "value": stale_read.value,
+        "newest": stale_read.newest,
+        "broke": "; ".join(stale_read.broke),
+        "age_s": rounded(stale_read.age_s, 6) if stale_read.age_s is not None else "",
+        "uncertainty_s": rounded(stale_read.uncertainty_s, 6) if stale_read.age_s is not None else "",
+        "ready": int(stale_read.ready),
         "fault": str(fault.kind) if fault is not None else "",
         "fault_node": fault.node if fault is not None else "",
-        "fault_at": iso(fault.at, "microseconds", first) if fault is not None else "",
+        "fault_at": iso(fault.at, "microseconds", first_timestamp) if fault is not None else "",
     }

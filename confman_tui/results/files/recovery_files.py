@@ -15,19 +15,19 @@ from confman_tui.results.formatting import from_iso, iso
 _COLUMNS = tuple(field.name for field in fields(NodeRecovery))
 
 
-def recovery_document(returned: NodeRecovery, first: float | None = None) -> dict[str, Any]:
-    """Serialize a recovery; its phases are in seconds from its start. The time ``first`` sets the UTC offset."""
-    return {**to_json(returned), "at": iso(returned.at, "microseconds", first)}
+def recovery_document(recovery: NodeRecovery, utc_offset_at: float | None = None) -> dict[str, Any]:
+    """Serialize a recovery, with phases in seconds from its start, in the UTC offset valid at ``utc_offset_at``."""
+    return {**to_json(recovery), "at": iso(recovery.at, "microseconds", utc_offset_at)}
 
 
 def recovery_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     return {**document, "at": from_iso(document["at"])}
 
 
-def write_recoveries(directory: Path, tier: str, scenario: str, returns: Sequence[NodeRecovery]) -> Path | None:
+def write_recoveries(directory: Path, tier: str, scenario: str, recoveries: Sequence[NodeRecovery]) -> Path | None:
     """Write ``_returns.csv``, or remove an earlier run's file if no node recovered. Raises ResultsError."""
     path = path_of(directory, tier, scenario, "returns.csv")
-    if not returns:
+    if not recoveries:
         remove(path)
         return None
-    return write_rows(path, _COLUMNS, [recovery_document(returned, returns[0].at) for returned in returns])
+    return write_rows(path, _COLUMNS, [recovery_document(recovery, recoveries[0].at) for recovery in recoveries])

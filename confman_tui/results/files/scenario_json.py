@@ -1,5 +1,5 @@
-"""Converts a scenario's result to JSON and back. Keys are the model's field names, but times are ISO texts, derived
-metrics are added, and the outcome is flattened."""
+"""Converts a scenario's result to JSON (``*_document``) and back to constructor arguments (``*_fields``). Keys are the
+model's field names, but times are ISO texts, derived metrics are added, and the outcome is flattened."""
 
 from __future__ import annotations
 
@@ -110,22 +110,22 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
     }
 
 
-def _with_iso_time(value: object, name: str) -> Any:
+def _with_iso_time(value: object, key: str) -> Any:
     document = to_json(value)
-    if document is not None and document[name] is not None:
-        document[name] = iso(document[name], "microseconds")
+    if document is not None and document[key] is not None:
+        document[key] = iso(document[key], "microseconds")
     return document
 
 
-def _with_parsed_time(document: Mapping[str, Any], name: str) -> dict[str, Any]:
-    return {**document, name: from_iso(document[name]) if document.get(name) else None}
+def _with_parsed_time(document: Mapping[str, Any], key: str) -> dict[str, Any]:
+    return {**document, key: from_iso(document[key]) if document.get(key) else None}
 
 
-def verdict_document(ended: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
+def verdict_document(result: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
     """Serialize the verdict: its state, exit code, reasons (most severe first) and findings."""
-    verdict = verdict_of(ended)
+    verdict = verdict_of(result)
     reasons = [{"exit_code": one.code, "word": short_reason(one), "text": one.text} for one in verdict.reasons]
-    findings = to_json(findings_of(ended))
+    findings = to_json(findings_of(result))
     return {"state": str(verdict.state), "exit_code": verdict.exit_code, "reasons": reasons, "findings": findings}
 
 
@@ -146,7 +146,7 @@ def _per_second(count: int, result: ScenarioResult) -> float | None:
 
 
 def _operations_document(
-    result: ScenarioResult, parts: Iterable[tuple[str, OperationOutcome]]
+    result: ScenarioResult, outcomes_by_name: Iterable[tuple[str, OperationOutcome]]
 ) -> dict[str, dict[str, Any]]:
     return {
         str(kind): {
@@ -154,7 +154,7 @@ def _operations_document(
             "rps": _per_second(part.ok, result),
             **{name: value for name, value in to_json(part).items() if name not in ("ok", "histogram")},
         }
-        for kind, part in parts
+        for kind, part in outcomes_by_name
     }
 
 
@@ -247,11 +247,11 @@ def _comparison_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     return {**document, "kept_at": from_iso(document["kept_at"])}
 
 
-def _generator_document(use: GeneratorUse | None) -> dict[str, Any] | None:
+def _generator_document(usage: GeneratorUse | None) -> dict[str, Any] | None:
     """Serialize the generator's gauges: CPU in cores (``machine_cpu`` as a share of all cores), lags in ms."""
-    if use is None:
+    if usage is None:
         return None
-    document = to_json(use, 4)
+    document = to_json(usage, 4)
     return {**dict.fromkeys(GAUGES), **document.pop("gauges"), **document}
 
 
@@ -259,18 +259,18 @@ def _generator_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     return {**document, "gauges": {name: document[name] for name in GAUGES if document.get(name) is not None}}
 
 
-def _monitoring_document(use: WatchUse | None) -> dict[str, Any] | None:
-    if use is None:
+def _monitoring_document(usage: WatchUse | None) -> dict[str, Any] | None:
+    if usage is None:
         return None
-    probe_s = use.pace.probe_s
+    probe_s = usage.pace.probe_s
     return {
-        "poll_ms": rounded(use.pace.poll_s * 1000, 3),
-        "poll_alert_ms": rounded(use.pace.poll_alert_s * 1000, 3),
+        "poll_ms": rounded(usage.pace.poll_s * 1000, 3),
+        "poll_alert_ms": rounded(usage.pace.poll_alert_s * 1000, 3),
         "probe": "auto" if probe_s is None else rounded(probe_s * 1000, 3) or "off",
-        "polls": use.polls,
-        "probe_writes": use.probe_writes,
-        "scrapes": use.scrapes,
-        "alert_s": rounded(use.alert_s, 3),
+        "polls": usage.polls,
+        "probe_writes": usage.probe_writes,
+        "scrapes": usage.scrapes,
+        "alert_s": rounded(usage.alert_s, 3),
     }
 
 
@@ -356,7 +356,7 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _convert_if_present(
-    document: Mapping[str, Any], name: str, change: Callable[[Mapping[str, Any]], dict[str, Any]]
+    document: Mapping[str, Any], key: str, convert: Callable[[Mapping[str, Any]], dict[str, Any]]
 ) -> dict[str, Any] | None:
-    part = document.get(name)
-    return None if part is None else change(part)
+    part = document.get(key)
+    return None if part is None else convert(part)

@@ -58,18 +58,18 @@ def series_document(series: RunSeries) -> dict[str, Any]:
     }
 
 
-def _capacity_document(found: Capacity) -> dict[str, Any]:
+def _capacity_document(capacity: Capacity) -> dict[str, Any]:
     details = {
-        "objective": found.objective,
-        "unit": found.unit,
-        "at_least": found.is_lower_bound,
-        "confirmed": found.confirmed,
-        "failing_rps": found.failing.rate if found.failing is not None else None,
-        "cut_short": found.cut_short,
-        "unmet": list(found.unmet),
-        "trials": [to_json(trial) for trial in found.trials],
+        "objective": capacity.objective,
+        "unit": capacity.unit,
+        "at_least": capacity.is_lower_bound,
+        "confirmed": capacity.confirmed,
+        "failing_rps": capacity.failing.rate if capacity.failing is not None else None,
+        "cut_short": capacity.cut_short,
+        "unmet": list(capacity.unmet),
+        "trials": [to_json(trial) for trial in capacity.trials],
     }
-    return {"capacity_rps": found.rps, "capacity": details}
+    return {"capacity_rps": capacity.rps, "capacity": details}
 
 
 def _throughput_knee_document(series: RunSeries) -> dict[str, Any] | None:

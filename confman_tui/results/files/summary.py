@@ -1,4 +1,4 @@
-"""``_summary.json`` of a scenario, written and read back, and the document that ``--json`` prints."""
+"""Writes and reads a scenario's ``_summary.json``, and builds the document that ``--json`` prints."""
 
 from __future__ import annotations
 
@@ -56,17 +56,17 @@ def _summary_document(result: ScenarioResult, settings: Settings, cluster: Mappi
     return dict(_redact(settings.redact, document))
 
 
-def _redact(hide: Callable[[str], str], value: Any) -> Any:
+def _redact(redact_text: Callable[[str], str], value: Any) -> Any:
     """Replace secrets in all strings, including error texts used as keys, but not in field names."""
     if isinstance(value, str):
-        return hide(value)
+        return redact_text(value)
     if isinstance(value, Mapping):
         return {
-            str(name) if str(name).isidentifier() else _redact(hide, name): _redact(hide, item)
+            str(name) if str(name).isidentifier() else _redact(redact_text, name): _redact(redact_text, item)
             for name, item in value.items()
         }
     if isinstance(value, list):
-        return [_redact(hide, item) for item in value]
+        return [_redact(redact_text, item) for item in value]
     return value
 
 

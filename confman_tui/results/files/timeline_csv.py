@@ -1,4 +1,5 @@
-"""Writes ``{tier}-{scenario}_timeline.csv``: one row per second with load metrics and the cluster's state."""
+"""Writes ``{tier}-{scenario}_timeline.csv``: a row per second with load metrics, cluster state and marks (short texts
+about incidents such as faults). Open-loop columns are empty in a closed-loop run."""
 
 from __future__ import annotations
 
@@ -27,7 +28,6 @@ _COLUMNS_AFTER_FAILURE_COUNTS = (
 _OPEN_LOOP_COLUMNS = (
     *("rate", "uncorrected_p50_us", "uncorrected_p99_us", "uncorrected_max_us", "not_started", "schedule_lag_ms"),
 )
-"""These columns are empty in a closed-loop run."""
 _GENERATOR_COLUMNS = (
     *("engine_wait", "machine_cpu", "program_cpu", "worker_cpu_max", "worker_wait_max"),
     *("conductor_lag_ms", "screen_lag_ms"),
@@ -70,7 +70,6 @@ class TimelineWriter:
     def __init__(self, path: Path, nodes: Sequence[str]) -> None:
         self.path = path
         self.trouble = ""
-        """The write error; empty if there was none."""
         self._partial_path = path.with_name(path.name + ".part")
         self._nodes = tuple(nodes)
         self._columns = _columns(nodes)
@@ -79,7 +78,7 @@ class TimelineWriter:
         try:
             self._stream = self._partial_path.open("w", encoding="utf-8", newline="")
         except OSError as error:
-            self._give_up(error)
+            self._abort_on_error(error)
         self._write(self._columns)
 
     def append_row(
@@ -91,8 +90,7 @@ class TimelineWriter:
         generator: GeneratorSample | None = None,
         metrics: Mapping[str, NodeActivity] | None = None,
     ) -> None:
-        """Append one second. ``marks`` are short texts about its incidents; ``metrics`` are new server metrics by
-        node."""
+        """Append one second's row, with any server ``metrics`` that were just scraped, by node."""
         self._first_row_start = self._first_row_start or sample.start
         cells: dict[str, object] = {
             "time": iso(sample.start, first=self._first_row_start),
@@ -138,9 +136,9 @@ class TimelineWriter:
             self._stream.write(line.getvalue())
             self._stream.flush()
         except OSError as error:
-            self._give_up(error)
+            self._abort_on_error(error)
 
-    def _give_up(self, error: OSError) -> None:
+    def _abort_on_error(self, error: OSError) -> None:
         self.trouble = f"{self.path} can't be written: {os_error_text(error)}"
         self._close_and_delete()
 
@@ -162,7 +160,7 @@ class TimelineWriter:
             stream.close()
             self._partial_path.replace(self.path)
         except OSError as error:
-            self._give_up(error)
+            self._abort_on_error(error)
             return None
         self._stream = None
         return self.path

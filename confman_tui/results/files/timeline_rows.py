@@ -21,7 +21,7 @@ MAX_ROWS = 200_000
 _MAX_FILE_BYTES = 512 * 1024 * 1024
 _MAX_NUMBER = 10**15
 _REQUIRED_COLUMNS = ("time", "ok", "p99_us")
-_COLUMNS = (
+_OPTIONAL_COLUMNS = (
     *("users", "reads_ok", "writes_ok", "warmup", *(f"failed_{cause}" for cause in Cause)),
     *("p50_us", "p95_us", "max_us", "leader", "term", "without_writes", "marks", "rate"),
 )
@@ -31,12 +31,12 @@ _MAX_GAP_BETWEEN_ROWS_S = 3600.0
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TimelineRow(SecondsBucket):
-    """One second of a saved run, which lasts up to the next row, with the cluster's state."""
+    """One row (normally a second) of a saved run's timeline: the load metrics and the cluster's state."""
 
     users: int
     writes_ok: int
     leader: str | None
-    """Base URL; None when none was known."""
+    """The leader's base URL; None if no leader was known."""
     term: int | None
     without_writes: bool
     marks: tuple[str, ...]
@@ -72,7 +72,7 @@ def merge_rows(rows: Sequence[TimelineRow]) -> TimelineRow:
 
 @dataclass(frozen=True, slots=True)
 class Timeline:
-    """All seconds of a run that could be read."""
+    """The readable rows of a run's timeline file."""
 
     rows: tuple[TimelineRow, ...] = ()
     skipped: int = 0
@@ -88,19 +88,19 @@ def read_timeline(path: Path, end: float | None = None) -> Timeline:
     try:
         if path.stat().st_size > _MAX_FILE_BYTES:
             raise ResultsError(f"{path} is larger than any timeline of confman-tui")
-        return _timeline(read_table(path.read_bytes(), _REQUIRED_COLUMNS, _COLUMNS), end)
+        return _parse_timeline(read_table(path.read_bytes(), _REQUIRED_COLUMNS, _OPTIONAL_COLUMNS), end)
     except OSError as error:
         raise ResultsError(f"{path} can't be read: {os_error_text(error)}") from error
     except ValueError as error:
         raise ResultsError(f"{path} is not a confman-tui timeline: it {error}") from error
 
 
-def _timeline(table: Iterable[Row], end: float | None) -> Timeline:
+def _parse_timeline(table: Iterable[Row], end: float | None) -> Timeline:
     rows: list[TimelineRow] = []
     skipped = 0
     for cells in table:
         try:
-            row = _row(cells)
+            row = _parse_row(cells)
         except INVALID_DOCUMENT_ERRORS:
             skipped += 1
             continue
@@ -122,7 +122,7 @@ def _with_durations(rows: list[TimelineRow], end: float | None) -> tuple[Timelin
     return (*(row.with_duration(after.at - row.at) for row, after in pairwise(rows)), last.with_duration(length))
 
 
-def _row(cells: Row) -> TimelineRow:
+def _parse_row(cells: Row) -> TimelineRow:
     if None in cells.values():
         raise ValueError("a line that was cut off")
 

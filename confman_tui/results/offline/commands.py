@@ -38,7 +38,7 @@ _JSON_SAFE_MASK = (1 << 53) - 1
 
 
 def run_check(settings: Settings) -> tuple[str, int]:
-    """Return the text for stdout and the exit code. Raises UsageError."""
+    """Check a saved run or a history file; return the text for stdout and the exit code. Raises UsageError."""
     if len(settings.words) != 1:
         raise UsageError("check takes one saved run (an ID, latest or a directory) or one history file")
     word = settings.words[0]
@@ -58,20 +58,20 @@ def run_check(settings: Settings) -> tuple[str, int]:
     return "\n".join(lines), verdict.exit_code
 
 
-def _check_run_or_file(word: str, store: RunStore) -> dict[str, list[Finding]]:
+def _check_run_or_file(argument: str, store: RunStore) -> dict[str, list[Finding]]:
     # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
     exists, is_folder = os.path.exists, os.path.isdir
-    if word == _STDIO_ARGUMENT or (
-        not is_folder(word) and (exists(word) or "/" in word or word.endswith((".jsonl", ".json")))
+    if argument == _STDIO_ARGUMENT or (
+        not is_folder(argument) and (exists(argument) or "/" in argument or argument.endswith((".jsonl", ".json")))
     ):
-        return {word: [check_linearizable(_parse_history_file(word))]}
-    return check_saved(store, store.find(word))
+        return {argument: [check_linearizable(_parse_history_file(argument))]}
+    return check_saved(store, store.find(argument))
 
 
-def _parse_history_file(word: str) -> ParsedHistory:
-    name = one_line(word, 300)
+def _parse_history_file(argument: str) -> ParsedHistory:
+    name = one_line(argument, 300)
     try:
-        with os.fdopen(os.dup(0), "rb") if word == _STDIO_ARGUMENT else Path(word).open("rb") as file:
+        with os.fdopen(os.dup(0), "rb") if argument == _STDIO_ARGUMENT else Path(argument).open("rb") as file:
             parsed = ParsedHistory(iter(partial(file.readline, MAX_LINE_BYTES + 1), b""))
     except OSError as error:
         raise UsageError(f"{name} can't be read: {os_error_text(error)}") from None
@@ -83,7 +83,7 @@ def _parse_history_file(word: str) -> ParsedHistory:
 
 
 def export_history(settings: Settings) -> tuple[str, int]:
-    """Return the text for stdout and the exit code. Raises UsageError."""
+    """Export a run's history in Jepsen's format; return the text for stdout and the exit code. Raises UsageError."""
     if len(settings.words) != 1:
         raise UsageError("export takes one saved run: an ID, latest or a directory")
     run = RunStore(settings.output_dir).find(settings.words[0])

@@ -21,10 +21,10 @@ from confman_tui.settings.tiers import REGISTER_NAMESPACE
 def check_saved(store: RunStore | None, run: StoredRun) -> dict[str, list[Finding]]:
     """Return the findings by run ID, for the run and, if it is in a store, its repeats or series steps."""
     family = () if store is None else store.steps(run) or store.repeats(run)
-    return {one.id: _check_one(one) for one in family or (run,)}
+    return {one.id: _check_run(one) for one in family or (run,)}
 
 
-def _check_one(run: StoredRun) -> list[Finding]:
+def _check_run(run: StoredRun) -> list[Finding]:
     result = None
     try:
         result = run.result()

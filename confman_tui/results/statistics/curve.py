@@ -42,11 +42,11 @@ def knee_of_decline(sizes: Sequence[float], rates: Sequence[float]) -> int | Non
     return None if found == len(sizes) - 1 else found
 
 
-def _knee_index(above: Sequence[float]) -> int | None:
+def _knee_index(distances: Sequence[float]) -> int | None:
     """Return the index of the largest distance above the diagonal; None if it is too small to be a knee."""
-    best = max(range(len(above)), key=lambda index: (above[index], -index))
-    enough = max(1 / len(above), MIN_KNEE_DISTANCE)
-    return best if above[best] >= enough * (1 - 1e-9) else None
+    best = max(range(len(distances)), key=lambda index: (distances[index], -index))
+    enough = max(1 / len(distances), MIN_KNEE_DISTANCE)
+    return best if distances[best] >= enough * (1 - 1e-9) else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,7 +55,7 @@ class LinearFit:
     intercept: float
     r_squared: float
     slope_margin: float | None
-    """Half the 95 % confidence interval of the slope; None with two points, through which any line goes."""
+    """Half the width of the slope's 95 % confidence interval; None with only two points, which always fit exactly."""
 
 
 def fit_line(xs: Sequence[float], ys: Sequence[float]) -> LinearFit | None:

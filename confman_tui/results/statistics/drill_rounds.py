@@ -86,11 +86,12 @@ def distribution(values: Sequence[float]) -> dict[str, float | None]:
 
 
 def distributions(rounds: Sequence[DrillRound]) -> dict[str, dict[str, float | None]]:
+    """Return each metric's `distribution` over the conclusive rounds, by metric name."""
     checked = [round_metrics(round_) for round_ in rounds if round_.judged]
     names = (*ROUND_MEASURES, *(f"back_{name}" for name in RECOVERY_STEPS))
     return {name: distribution([value for row in checked if (value := row[name]) is not None]) for name in names}
 
 
-def statistic_names_to_show(rounds: int) -> tuple[str, ...]:
+def statistic_names_to_show(round_count: int) -> tuple[str, ...]:
     """Return the keys of `distribution` to show for this many rounds; below 20, p95 would equal the maximum."""
-    return ("min", "median", "max") if percentile_is_max(P95, rounds) else ("min", "median", "p95", "max")
+    return ("min", "median", "max") if percentile_is_max(P95, round_count) else ("min", "median", "p95", "max")

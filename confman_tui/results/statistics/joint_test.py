@@ -26,12 +26,12 @@ from typing import Any
 
 ERROR_RATE = 0.05
 _MAX_EXHAUSTIVE_SPLITS = 6_500
-"""The most ways to split the runs into two sets that are all tried (eight runs a side); more are sampled."""
+"""Up to this many splits of the runs into two sets (eight runs a side), all are tried; above, a random sample."""
 _RANDOM_SPLIT_COUNT = 4_999
 _TARGET_GROUPS_PER_SIDE = 100
 _MIN_METRICS_TO_POOL_VARIANCE = 3
 
-_Selector = Callable[[Sequence[float]], tuple[float, ...]]
+_SideSelector = Callable[[Sequence[float]], tuple[float, ...]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,14 +47,14 @@ class MetricSamples:
 
 
 @dataclass(frozen=True, slots=True)
-class _Scaled:
+class _CentredMetric:
     """A metric's centred values, as logarithms if all are positive."""
 
     values: list[float]
     """The sum for each group of runs; 0 where none has a value."""
-    present: list[int] | None
-    """How many runs of each group have a value; None: all have."""
-    count: int
+    runs_per_group: list[int] | None
+    """How many runs of each group have a value; None if all runs have one."""
+    value_count: int
     squares: float
     """The sum of the squared values; 0 if all are equal or there are too few."""
     min_change: float
@@ -63,19 +63,19 @@ class _Scaled:
 
     @property
     def degrees_of_freedom(self) -> int:
-        return self.count - 2
+        return self.value_count - 2
 
 
-def has_enough_runs(old: int, new: int) -> bool:
+def has_enough_runs(old_count: int, new_count: int) -> bool:
     """Return whether these run counts can give a p-value of 5 % or less: at least 4 against 4, or 3 against 5."""
-    return old > 0 and new > 0 and 2 / math.comb(old + new, old) <= ERROR_RATE
+    return old_count > 0 and new_count > 0 and 2 / math.comb(old_count + new_count, old_count) <= ERROR_RATE
 
 
-def adjusted_p_values(metrics: Sequence[MetricSamples], old: int) -> list[float]:
-    """Return each metric's p-value, adjusted for all metrics. The first ``old`` values of each are the old runs."""
+def adjusted_p_values(metrics: Sequence[MetricSamples], old_count: int) -> list[float]:
+    """Return each metric's p-value, adjusted for testing all metrics. The first ``old_count`` values are old runs."""
     if not metrics:
         return []
-    few, many = _permutation_groups(len(metrics[0].values), old)
+    few, many = _permutation_groups(len(metrics[0].values), old_count)
     scaled = [_centre_and_scale(metric, (*few, *many)) for metric in metrics]
     chosen = len(few) * len(few[0])
     # the first split is the actual one
@@ -98,38 +98,39 @@ def adjusted_p_values(metrics: Sequence[MetricSamples], old: int) -> list[float]
     return chances
 
 
-def _permutation_groups(runs: int, old: int) -> tuple[list[tuple[int, ...]], ...]:
-    """Group each side's run indexes, the smaller side first; the runs of a group are permuted together. A group is one
-    run, except from 200 runs a side, where larger random groups keep the test fast and under 1 % of runs are
-    dropped."""
-    sides = sorted((range(old), range(old, runs)), key=len)
+def _permutation_groups(run_count: int, old_count: int) -> tuple[list[tuple[int, ...]], ...]:
+    """Group each side's run indexes, the smaller side first; a group is permuted as a whole. It is a single run, except
+    from 200 runs a side, where larger random groups keep the test fast and drop under 1 % of the runs."""
+    sides = sorted((range(old_count), range(old_count, run_count)), key=len)
     size = max(1, len(sides[0]) // _TARGET_GROUPS_PER_SIDE)
-    draw = Random(f"{runs} {old}")
+    draw = Random(f"{run_count} {old_count}")
     dealt = sides if size == 1 else [draw.sample(side, len(side)) for side in sides]
     return tuple([tuple(side[at : at + size]) for at in range(0, len(side) - size + 1, size)] for side in dealt)
 
 
 @lru_cache(maxsize=32)
-def _splits(runs: int, old: int) -> tuple[_Selector, ...]:
+def _splits(run_count: int, side_size: int) -> tuple[_SideSelector, ...]:
     """Return a function per split of the runs that picks one side's values. The observed split comes first, and splits
     that only swap the two sides are skipped."""
-    mirrored = 2 * old == runs
-    if math.comb(runs, old) <= _MAX_EXHAUSTIVE_SPLITS * (2 if mirrored else 1):
-        return tuple(_selector(places) for places in combinations(range(runs), old) if not mirrored or places[0] == 0)
-    draw = Random(f"{runs} {old}")
-    drawn = (tuple(draw.sample(range(runs), old)) for _ in range(_RANDOM_SPLIT_COUNT))
-    return tuple(_selector(places) for places in (tuple(range(old)), *drawn))
+    mirrored = 2 * side_size == run_count
+    if math.comb(run_count, side_size) <= _MAX_EXHAUSTIVE_SPLITS * (2 if mirrored else 1):
+        return tuple(
+            _selector(places) for places in combinations(range(run_count), side_size) if not mirrored or places[0] == 0
+        )
+    draw = Random(f"{run_count} {side_size}")
+    drawn = (tuple(draw.sample(range(run_count), side_size)) for _ in range(_RANDOM_SPLIT_COUNT))
+    return tuple(_selector(places) for places in (tuple(range(side_size)), *drawn))
 
 
-def _selector(places: Sequence[int]) -> _Selector:
-    if len(places) == 1:
-        (only,) = places
+def _selector(indexes: Sequence[int]) -> _SideSelector:
+    if len(indexes) == 1:
+        (only,) = indexes
         return lambda values: (values[only],)
-    taker: Any = itemgetter(*places)
+    taker: Any = itemgetter(*indexes)
     return taker  # type: ignore[no-any-return]
 
 
-def _centre_and_scale(metric: MetricSamples, groups: Sequence[tuple[int, ...]]) -> _Scaled:
+def _centre_and_scale(metric: MetricSamples, groups: Sequence[tuple[int, ...]]) -> _CentredMetric:
     grouped = [[value for place in group if (value := metric.values[place]) is not None] for group in groups]
     there = [value for values in grouped for value in values]
     is_log = metric.relative and min(there, default=0.0) > 0
@@ -140,10 +141,10 @@ def _centre_and_scale(metric: MetricSamples, groups: Sequence[tuple[int, ...]]) 
     around = iter([value - centre for value in there])
     counts = [len(values) for values in grouped]
     squares = math.fsum((value - centre) ** 2 for value in there)
-    return _Scaled(
+    return _CentredMetric(
         values=[sum(islice(around, count)) for count in counts],
-        present=None if min(counts) == len(groups[0]) else counts,
-        count=len(there),
+        runs_per_group=None if min(counts) == len(groups[0]) else counts,
+        value_count=len(there),
         # a smaller sum is only rounding of equal values
         squares=squares if len(there) > 2 and squares > 1e-24 * (1 + centre * centre) else 0.0,
         min_change=math.log1p(metric.min_change) if is_log else least,
@@ -152,14 +153,14 @@ def _centre_and_scale(metric: MetricSamples, groups: Sequence[tuple[int, ...]]) 
     )
 
 
-def _squared_t_statistics(metrics: Sequence[_Scaled], take: _Selector, old: int) -> list[float]:
+def _squared_t_statistics(metrics: Sequence[_CentredMetric], select_side: _SideSelector, side_size: int) -> list[float]:
     """Return each metric's squared statistic in one split; 0 if the difference is unknown or too small to matter."""
     apart: list[float] = []
     variances: list[float] = []
     shares: list[float] = []
     for metric in metrics:
-        n = old if metric.present is None else sum(take(metric.present))
-        m = metric.count - n
+        n = side_size if metric.runs_per_group is None else sum(select_side(metric.runs_per_group))
+        m = metric.value_count - n
         if n < 1 or m < 1 or not metric.squares:
             apart.append(0.0)
             variances.append(0.0)
@@ -167,7 +168,7 @@ def _squared_t_statistics(metrics: Sequence[_Scaled], take: _Selector, old: int)
             continue
         share = 1 / n + 1 / m
         # the values' sum is zero, so the other side's sum is this one's, negated
-        total = sum(take(metric.values))
+        total = sum(select_side(metric.values))
         within = metric.squares - total * total * share
         apart.append(total * share)
         variances.append(max(within, 1e-12 * metric.squares) / metric.degrees_of_freedom)
@@ -185,7 +186,7 @@ def _squared_t_statistics(metrics: Sequence[_Scaled], take: _Selector, old: int)
     return found
 
 
-def _prior_variance(metrics: Sequence[_Scaled], variances: Sequence[float]) -> tuple[float, float]:
+def _prior_variance(metrics: Sequence[_CentredMetric], variances: Sequence[float]) -> tuple[float, float]:
     """Estimate (degrees of freedom, variance) of Smyth's prior from the moments of log s². Infinite degrees mean that
     the variances differ only by chance, 0 that they have nothing in common."""
     known = [

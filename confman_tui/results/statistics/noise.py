@@ -1,5 +1,5 @@
-"""Computes the spread of repeated runs, and whether two sets of runs differ by more than that. Each run is one sample,
-because its requests share cluster and machine state and are not independent."""
+"""Computes the spread of repeated runs, and whether two sets of runs differ by more than their spread. Each run is one
+sample, because its requests share cluster and machine state and are not independent."""
 
 from __future__ import annotations
 

@@ -71,9 +71,9 @@ def merge_repeats(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioRe
     )
 
 
-def merge_verifications(verdicts: Iterable[Verification | None]) -> Verification | None:
-    """Sum several runs' durability checks; the node counts are those of the least complete one. None without checks."""
-    given = [verdict for verdict in verdicts if verdict is not None]
+def merge_verifications(verifications: Iterable[Verification | None]) -> Verification | None:
+    """Sum several runs' durability checks; None without any. Node counts come from the run that missed most nodes."""
+    given = [verdict for verdict in verifications if verdict is not None]
     if not given:
         return None
     # a run in which nothing was read back has no number of nodes
@@ -115,10 +115,10 @@ def merge_reads_verdicts(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdic
     )
 
 
-def values_of(result: ScenarioResult, measure: str) -> list[float]:
+def values_of(result: ScenarioResult, metric: str) -> list[float]:
     """Return the metric's value in each repeat. Repeats that were stopped early are skipped, unless all were."""
     runs = [run for run in runs_of(result) if not run.stopped_early] or list(runs_of(result))
-    return [value for run in runs if (value := getattr(run, measure)) is not None]
+    return [value for run in runs if (value := getattr(run, metric)) is not None]
 
 
 def spreads(result: ScenarioResult) -> dict[str, Spread]:
@@ -128,6 +128,6 @@ def spreads(result: ScenarioResult) -> dict[str, Spread]:
     return {measure: spread(of_runs) for measure, of_runs in values.items() if of_runs}
 
 
-def median_of(result: ScenarioResult, measure: str) -> float | None:
-    values = values_of(result, measure)
+def median_of(result: ScenarioResult, metric: str) -> float | None:
+    values = values_of(result, metric)
     return spread(values).median if values else None

@@ -21,7 +21,7 @@ def _is_usable(result: ScenarioResult) -> bool:
 
 
 def knee_of(series: RunSeries) -> SeriesPoint | None:
-    """Return the step at the throughput curve's knee; None if it has none. Only user and payload series have one."""
+    """Return the step at the throughput curve's knee; None without a knee, or unless users or payload size vary."""
     points = usable_points(series)
     if series.kind not in (SeriesKind.USERS, SeriesKind.PAYLOAD) or not points:
         return None
@@ -36,12 +36,12 @@ def median_rps(point: SeriesPoint) -> float:
     return median_of(point.results[0], "rps") or 0.0
 
 
-def slope_of(series: RunSeries, scenario: str, measure: str = "p50_us") -> LinearFit | None:
+def slope_of(series: RunSeries, scenario: str, metric: str = "p50_us") -> LinearFit | None:
     """Fit a line to the latency in ms over the key count in thousands; None with fewer than two key counts."""
     pairs = [
         (result.entries_before / 1000, value / 1000)
         for point in usable_points(series)
         for result in point.results
-        if result.name == scenario and (value := median_of(result, measure)) is not None
+        if result.name == scenario and (value := median_of(result, metric)) is not None
     ]
     return fit_line([x for x, _ in pairs], [y for _, y in pairs]) if len(pairs) > 1 else None

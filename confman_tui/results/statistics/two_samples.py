@@ -1,7 +1,7 @@
 """Two-sample tests: Welch's, and Mann-Whitney with the Hodges-Lehmann shift.
 
-A sample has one value per run, never per request: with 100,000 dependent values every test finds a difference. The
-tests compare these functions with scipy, which is too large a dependency.
+A sample has one value per run, never per request: with 100,000 dependent values every test finds a difference. scipy
+is too large a dependency, so it is used only in unit tests, to check these functions.
 """
 
 from __future__ import annotations
@@ -23,14 +23,13 @@ _MAX_DIFFERENCES_TO_SORT = 10_000
 
 @dataclass(frozen=True, slots=True)
 class Shift:
-    """The estimated difference between two samples (second minus first), in the unit of their values."""
+    """The estimated difference ``size`` between two samples (second minus first), in the unit of their values. Its
+    confidence interval (``low``, ``high``) and two-sided p-value are None with too few values."""
 
     size: float
     low: float | None
     high: float | None
-    """The upper end of the confidence interval of ``size`` (``low`` is the lower end); None with too few values."""
     p: float | None
-    """The two-sided p-value; None with too few values."""
 
     @property
     def is_significant(self) -> bool:
@@ -41,34 +40,35 @@ class Shift:
 
 @dataclass(frozen=True, slots=True)
 class MeanError:
-    """The standard error of a difference of two means, with its degrees of freedom."""
+    """The standard ``error`` of a difference of two means, and its degrees of ``freedom``."""
 
     error: float
     freedom: float
 
 
-def t_tails(t: float, freedom: float) -> float:
-    """Return the probability that Student's t lies outside ±t (NIST DLMF 8.17.1)."""
-    return _incomplete_beta(freedom / 2, 0.5, t * t / (freedom + t * t))
+def t_tails(t: float, dof: float) -> float:
+    """Return the probability that Student's t with ``dof`` degrees of freedom lies outside ±t (NIST DLMF 8.17.1)."""
+    return _incomplete_beta(dof / 2, 0.5, t * t / (dof + t * t))
 
 
-def t_probability_within(t: float, freedom: float) -> float:
-    return 1 - t_tails(t, freedom)
+def t_probability_within(t: float, dof: float) -> float:
+    return 1 - t_tails(t, dof)
 
 
-def _incomplete_beta(a: float, b: float, rest: float) -> float:
-    """Return the regularized incomplete beta function I_x(a, b) for x = 1 - ``rest`` (DLMF 8.17.22 and 8.17.4). Passing
-    ``rest`` instead of x keeps precision near x = 1."""
-    x = 1 - rest
-    if rest >= 1:
+def _incomplete_beta(a: float, b: float, one_minus_x: float) -> float:
+    """Return the regularized incomplete beta I_x(a, b) (DLMF 8.17.22, 8.17.4); passing 1 - x is precise near 1."""
+    x = 1 - one_minus_x
+    if one_minus_x >= 1:
         return 0.0
-    if rest <= 0:
+    if one_minus_x <= 0:
         return 1.0
-    log_front = math.lgamma(a + b) - math.lgamma(a) - math.lgamma(b) + a * math.log1p(-rest) + b * math.log(rest)
+    log_front = (
+        math.lgamma(a + b) - math.lgamma(a) - math.lgamma(b) + a * math.log1p(-one_minus_x) + b * math.log(one_minus_x)
+    )
     front = math.exp(log_front)
     if x < (a + 1) / (a + b + 2):
         return front * _beta_continued_fraction(a, b, x) / a
-    return 1 - front * _beta_continued_fraction(b, a, rest) / b
+    return 1 - front * _beta_continued_fraction(b, a, one_minus_x) / b
 
 
 def _beta_continued_fraction(a: float, b: float, x: float) -> float:
@@ -88,16 +88,16 @@ def _beta_continued_fraction(a: float, b: float, x: float) -> float:
 
 
 @lru_cache(maxsize=256)
-def t_quantile(freedom: float, confidence: float = CONFIDENCE) -> float:
-    """Return the two-sided critical t, to 1e-9. Raises ValueError unless ``freedom`` ≥ 1 and 0 < ``confidence`` < 1."""
-    if freedom < 1 or not 0 < confidence < 1:
+def t_quantile(dof: float, confidence: float = CONFIDENCE) -> float:
+    """Return the two-sided critical t, to 1e-9. Raises ValueError unless ``dof`` ≥ 1 and 0 < ``confidence`` < 1."""
+    if dof < 1 or not 0 < confidence < 1:
         raise ValueError("at least one degree of freedom, and a probability between 0 and 1")
     low, high = 0.0, 1.0
-    while t_probability_within(high, freedom) < confidence:
+    while t_probability_within(high, dof) < confidence:
         high *= 2
     while high - low > 1e-9 * max(1.0, high):
         middle = (low + high) / 2
-        if t_probability_within(middle, freedom) < confidence:
+        if t_probability_within(middle, dof) < confidence:
             low = middle
         else:
             high = middle
@@ -159,7 +159,7 @@ class _Differences:
             [above * (self._common_denominator // below) for above, below in side] for side in ratios
         )
 
-    def at(self, place: int) -> float:
+    def at(self, index: int) -> float:
         """Return the difference at this index in ascending order, counted from 0."""
         old, new = self._old, self._new
         # for each old value, the part of the new ones with which it may form the difference
@@ -170,17 +170,17 @@ class _Differences:
             )
             middle = middles[len(middles) // 2]
             below = [bisect_left(new, before + middle) for before in old]
-            if place < sum(below):
+            if index < sum(below):
                 end = list(map(min, end, below))
                 continue
             up_to = [bisect_right(new, before + middle) for before in old]
-            if place < sum(up_to):
+            if index < sum(up_to):
                 return middle / self._common_denominator
             first = list(map(max, first, up_to))
         left = sorted(
             after - before for before, low, high in zip(old, first, end, strict=True) for after in new[low:high]
         )
-        return left[place - sum(first)] / self._common_denominator
+        return left[index - sum(first)] / self._common_denominator
 
 
 def rank_sum_p(old: Sequence[float], new: Sequence[float]) -> float:
@@ -214,15 +214,15 @@ def _double_ranks(values: Sequence[float]) -> list[int]:
 
 
 @lru_cache(maxsize=512)
-def _rank_sums(ranks: tuple[int, ...], chosen: int) -> tuple[list[int], list[int]]:
-    """Return the possible sums of ``chosen`` ranks, ascending, and their cumulative counts, which are computed as
+def _rank_sums(ranks: tuple[int, ...], subset_size: int) -> tuple[list[int], list[int]]:
+    """Return the possible sums of ``subset_size`` ranks, ascending, and their cumulative counts, which are computed as
     polynomial coefficients packed into one large integer."""
-    width = math.comb(len(ranks), chosen).bit_length() + 1
-    counts = [1] + [0] * chosen
+    width = math.comb(len(ranks), subset_size).bit_length() + 1
+    counts = [1] + [0] * subset_size
     for rank in ranks:
-        for size in range(chosen, 0, -1):
+        for size in range(subset_size, 0, -1):
             counts[size] += counts[size - 1] << (width * rank)
-    digits, mask, sums, many = counts[chosen], (1 << width) - 1, [], []
+    digits, mask, sums, many = counts[subset_size], (1 << width) - 1, [], []
     for total in range(sum(ranks) + 1):
         if found := digits >> (width * total) & mask:
             sums.append(total)
@@ -231,12 +231,12 @@ def _rank_sums(ranks: tuple[int, ...], chosen: int) -> tuple[list[int], list[int
 
 
 @lru_cache(maxsize=512)
-def _interval_rank(count: int, other: int, confidence: float) -> int:
+def _interval_rank(old_count: int, new_count: int, confidence: float) -> int:
     """Return k such that the k-th smallest and largest differences bound the interval; 0 with too few values."""
     tail = (1 - confidence) / 2
-    if count + other > _MAX_EXACT_VALUES:
-        spread = math.sqrt(count * other * (count + other + 1) / 12)
-        return max(0, math.floor(count * other / 2 - NormalDist().inv_cdf(1 - tail) * spread))
+    if old_count + new_count > _MAX_EXACT_VALUES:
+        spread = math.sqrt(old_count * new_count * (old_count + new_count + 1) / 12)
+        return max(0, math.floor(old_count * new_count / 2 - NormalDist().inv_cdf(1 - tail) * spread))
     # without ties, U is the rank sum less the smallest there can be
-    _, totals = _rank_sums(tuple(range(2, 2 * (count + other) + 2, 2)), count)
+    _, totals = _rank_sums(tuple(range(2, 2 * (old_count + new_count) + 2, 2)), old_count)
     return bisect_right(totals, tail * totals[-1] * (1 + 1e-12))

@@ -15,7 +15,7 @@ from confman_tui.settings.values import closest, label
 
 
 def run_runs(settings: Settings) -> tuple[str, int]:
-    """Return the text for stdout and the exit code. Raises UsageError."""
+    """Run a ``runs`` subcommand and return the text for stdout and the exit code. Raises UsageError."""
     verb, *args = settings.words or ("list",)
     commands = {"list": _list, "show": _show, "label": _label, "rm": _rm, "prune": _prune}
     if verb not in commands:
@@ -28,7 +28,7 @@ def run_runs(settings: Settings) -> tuple[str, int]:
     return commands[verb](RunStore(settings.output_dir), settings, args)
 
 
-def _check_flags(settings: Settings, verb: str) -> None:
+def _check_flags(settings: Settings, action: str) -> None:
     given: dict[str, dict[str, object]] = {
         "list": {"--scenario": settings.scenario_names, "--since": settings.since, "--label": settings.label},
         "prune": {"--keep": settings.keep},
@@ -36,13 +36,13 @@ def _check_flags(settings: Settings, verb: str) -> None:
     }
     for owner, flags in given.items():
         for flag, value in flags.items():
-            if value not in (None, (), False) and verb != owner and (flag, verb) != ("--yes", "prune"):
-                raise UsageError(f"{flag} can't be used with {PROGRAM} {RUNS} {verb}; it belongs to {RUNS} {owner}")
+            if value not in (None, (), False) and action != owner and (flag, action) != ("--yes", "prune"):
+                raise UsageError(f"{flag} can't be used with {PROGRAM} {RUNS} {action}; it belongs to {RUNS} {owner}")
 
 
-def _single_argument(args: Sequence[str], verb: str, what: str = "ID") -> str:
+def _single_argument(args: Sequence[str], action: str, metavar: str = "ID") -> str:
     if len(args) != 1:
-        raise UsageError(f"{PROGRAM} {RUNS} {verb} takes {what}, and nothing else")
+        raise UsageError(f"{PROGRAM} {RUNS} {action} takes {metavar}, and nothing else")
     return args[0]
 
 

@@ -1,4 +1,4 @@
-"""Finds the runs that belong together among many: repeats of one run, and the steps of a series."""
+"""Groups related saved runs: the repeats of one run, and the steps of a series."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def step_value(step: Manifest, series: Manifest) -> str:
 
 
 def without_copies(runs: Iterable[Manifest]) -> list[Manifest]:
-    """Drop runs whose folder is a copy of another's; the copy has the longer name."""
+    """Drop runs whose folder is a copy of another run's folder; among duplicates, the shortest ID is the original."""
     longest_first = sorted(runs, key=lambda run: (len(run.id), run.id), reverse=True)
     return list({run.origin: run for run in longest_first}.values())
 

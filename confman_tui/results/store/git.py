@@ -11,7 +11,7 @@ _COMMIT_ID_PATTERN = r"[0-9a-f]{40}|[0-9a-f]{64}"
 
 
 def commit_of(folder: Path) -> tuple[str, str]:
-    """Return (commit, branch); either is empty if there is none."""
+    """Return (commit, branch) of the repository that contains the folder; either is empty if there is none."""
     try:
         here = folder.absolute()
         for above in (here, *here.parents):
@@ -32,13 +32,13 @@ def _git_folder(path: Path) -> Path | None:
     return (path.parent / named[1]) if named else None
 
 
-def _head_commit_and_branch(git: Path) -> tuple[str, str]:
+def _head_commit_and_branch(git_dir: Path) -> tuple[str, str]:
     # files shared between worktrees are in another folder
-    common = git / "commondir"
-    shared = (git / _read_text(common).strip()) if common.is_file() else git
+    common = git_dir / "commondir"
+    shared = (git_dir / _read_text(common).strip()) if common.is_file() else git_dir
     name = "HEAD"
     for _ in range(_MAX_SYMBOLIC_REFS):
-        value = _read_ref(git, shared, name)
+        value = _read_ref(git_dir, shared, name)
         named = re.fullmatch(r"ref: (refs/[^\s]+)", value)
         if named is None:
             commit = value if re.fullmatch(_COMMIT_ID_PATTERN, value) else ""
@@ -49,14 +49,14 @@ def _head_commit_and_branch(git: Path) -> tuple[str, str]:
     return "", ""
 
 
-def _read_ref(git: Path, shared: Path, name: str) -> str:
-    for place in (git, shared):
-        if (place / name).is_file():
-            return _read_text(place / name).strip()
-    packed = shared / "packed-refs"
+def _read_ref(git_dir: Path, common_dir: Path, ref_name: str) -> str:
+    for place in (git_dir, common_dir):
+        if (place / ref_name).is_file():
+            return _read_text(place / ref_name).strip()
+    packed = common_dir / "packed-refs"
     for line in _read_text(packed).splitlines() if packed.is_file() else ():
         commit, _, ref = line.partition(" ")
-        if ref == name:
+        if ref == ref_name:
             return commit
     return ""
 

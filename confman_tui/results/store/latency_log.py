@@ -22,14 +22,13 @@ class LatencyLog:
     def __init__(self, path: Path, started: float) -> None:
         self.path = path
         self.trouble = ""
-        """The write error; empty if there was none."""
         self._started = started
         self._stream: TextIO | None = None
         try:
             self._stream = path.open("w", encoding="ascii")
             self._write_header(self._stream)
         except OSError as error:
-            self._give_up(error)
+            self._abort_on_error(error)
 
     def _write_header(self, stream: TextIO) -> None:
         self._writer = HistogramLogWriter(stream)
@@ -55,7 +54,7 @@ class LatencyLog:
             self._writer.output_interval_histogram(histogram, since, end - self._started, _US_PER_MS)
             stream.flush()
         except OSError as error:
-            self._give_up(error)
+            self._abort_on_error(error)
 
     def close(self) -> None:
         stream, self._stream = self._stream, None
@@ -63,9 +62,9 @@ class LatencyLog:
             if stream is not None:
                 stream.close()
         except OSError as error:
-            self._give_up(error)
+            self._abort_on_error(error)
 
-    def _give_up(self, error: OSError) -> None:
+    def _abort_on_error(self, error: OSError) -> None:
         self.trouble = self.trouble or f"{self.path} can't be written: {os_error_text(error)}"
         stream, self._stream = self._stream, None
         with contextlib.suppress(OSError):

@@ -49,34 +49,34 @@ def list_runs(store: RunStore, settings: Settings) -> str:
         chosen = settings.scenario_names or settings.label is not None or settings.since is not None
         lines = [f"no runs in {store.output_dir} fit" if chosen else f"no runs are saved in {store.output_dir}"]
     else:
-        lines = _list_lines(runs)
+        lines = _run_list_lines(runs)
     return "\n".join([*lines, *(one_line(problem, 300) for problem in store.problems)])
 
 
-def _list_lines(runs: Sequence[Manifest]) -> list[str]:
+def _run_list_lines(runs: Sequence[Manifest]) -> list[str]:
     folded = collapsed_steps(runs)
     hidden = {step.id for steps in folded.values() for step in steps}
     rows = [run for run in runs if run.id not in hidden]
     notes = {run.id: f" ({step_count_text(run, len(folded[run.id]))})" for run in rows if run.id in folded}
     hint = [f"`{PROGRAM} runs show ID` lists the steps or trials of a row"] * bool(folded)
-    return [*_table_lines(rows, ("run", "label", "cluster"), map(_row, rows), notes), *hint]
+    return [*_table_lines(rows, ("run", "label", "cluster"), map(_table_row, rows), notes), *hint]
 
 
 def _table_lines(
-    runs: Sequence[Manifest], texts: tuple[str, ...], rows: Iterable[tuple[str, ...]], notes: Mapping[str, str]
+    runs: Sequence[Manifest], text_headings: tuple[str, ...], rows: Iterable[tuple[str, ...]], notes: Mapping[str, str]
 ) -> list[str]:
     """Format a table of runs without shortening their IDs. ``notes`` maps a run ID to text added after its verdict."""
-    lines = Table("", (*texts, *METRIC_COLUMNS), list(rows), texts=len(texts)).lines(sys.maxsize)
+    lines = Table("", (*text_headings, *METRIC_COLUMNS), list(rows), texts=len(text_headings)).lines(sys.maxsize)
     verdicts = ("verdict", *(one_line(state_of(run), 60) + notes.get(run.id, "") for run in runs))
     return [f"{line}  {verdict}" for line, verdict in zip(lines, verdicts, strict=True)]
 
 
 def steps_list_text(series: Manifest, steps: Sequence[Manifest]) -> str:
-    rows = ((one_line(one.id, 200), step_value(one, series), *_row(one)[3:]) for one in steps)
+    rows = ((one_line(one.id, 200), step_value(one, series), *_table_row(one)[3:]) for one in steps)
     return "\n".join(_table_lines(steps, ("trial" if series.objective else "step", "at"), rows, {}))
 
 
-def _row(run: Manifest) -> tuple[str, ...]:
+def _table_row(run: Manifest) -> tuple[str, ...]:
     metrics = (written(getattr(run.figures, field)) for field, written in METRIC_COLUMNS.values())
     return one_line(run.id, 200), one_line(run.label, 20), one_line(run.cluster.name, 40), *metrics
 

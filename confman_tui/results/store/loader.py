@@ -28,10 +28,10 @@ class OpenedRun:
     series: RunSeries | None = None
     problems: tuple[str, ...] = ()
 
-    def read(self, part: Callable[[], _T], default: _T) -> _T:
-        """Call the reader ``part``; on a ResultsError, add its message to `problems` and return ``default``."""
+    def read(self, reader: Callable[[], _T], default: _T) -> _T:
+        """Call ``reader``; on a ResultsError, add its message to `problems` and return ``default``."""
         try:
-            return part()
+            return reader()
         except ResultsError as error:
             self.problems += (str(error),)
             return default

@@ -20,30 +20,24 @@ RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch"]
 
 
 class MonitoringInfo(msgspec.Struct, frozen=True, kw_only=True):
-    """The polling intervals of a run, and the load that monitoring added."""
+    """The polling intervals of a run, and the polls and probe writes that monitoring sent (None until the end)."""
 
     poll_s: float
-    """Seconds between two health polls of a node while all is well."""
     alert_s: float
-    """Seconds between health polls during an incident."""
+    """Seconds between health polls of a node during an incident; ``poll_s`` applies otherwise."""
     probe_s: float | None
     """Seconds without a write after which monitoring sends a probe write; 0 for never, None for as needed."""
     polls: int | None = None
-    """Health polls that the run added; None before its end."""
     probe_writes: int | None = None
-    """Probe writes that the run added; None before its end."""
 
 
 class Machine(msgspec.Struct, frozen=True, kw_only=True):
-    """The machine that made the load."""
+    """The machine that generated the load: usable CPU cores, CPU model, memory, OS release and Python version."""
 
     cores: int | None = None
-    """The cores that this program may use."""
     model: str = ""
-    """The CPU model."""
     memory_bytes: int | None = None
     kernel: str = ""
-    """The operating system and its release."""
     python: str = ""
 
 
@@ -53,12 +47,13 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
     """The endpoint that the user gave, from which the other nodes were discovered."""
     demo: bool = False
     fsync: bool | None = None
-    """Whether the demo cluster waited for its disks; None on any other."""
+    """Whether the demo cluster's nodes used fsync; None for other clusters."""
     election_timeout_ms: tuple[int, int] | None = None
-    """Range of the demo cluster's election timeout; None on any other."""
+    """The (min, max) election timeout of the demo cluster; None for other clusters."""
     heartbeat_ms: int | None = None
-    """The demo cluster's heartbeat interval; None on any other."""
+    """The demo cluster's heartbeat interval; None for other clusters."""
     rtt_ms: int = 0
+    """The simulated round-trip time between the demo cluster's nodes."""
     relay: bool = False
     """Whether the demo etcd cluster's Raft traffic went through the proxy that injects network faults."""
     server_version: str = ""
@@ -77,12 +72,11 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
-    """The headline metrics of a run; None where the run has no such value."""
+    """The headline metrics of a run; None where the run has no such value. ``rps`` counts only successes."""
 
     requests: int | None = None
     failed: int | None = None
     rps: float | None = None
-    """Successful requests per second."""
     p50_us: int | None = None
     p99_us: int | None = None
     elections: int | None = None
@@ -158,10 +152,10 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     parent: str = ""
     """ID of the series or sweep that the run is a step of."""
     repeat: int = 1
-    """The run's number among the repeats (``--repeat``), from 1."""
+    """The run's number, from 1, out of the total of ``repeats`` (``--repeat``)."""
     repeats: int = 1
     group: str = ""
-    """ID of the first repeat; empty if the scenario ran once."""
+    """The ID of the first repeat, which all repeats of a scenario share; empty if the scenario ran once."""
     writer_pid: int | None = None
     writer_started: float | None = None
     """The start time of the writing process, to detect a reused PID."""
@@ -170,7 +164,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def origin(self) -> tuple[str, str, float, int | None]:
-        """An identity that a run shares only with copies of its folder."""
+        """An identity that the run shares only with copies of its folder."""
         return self.kind, self.scenario, self.started, self.writer_pid
 
     @property

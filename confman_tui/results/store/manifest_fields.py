@@ -10,8 +10,8 @@ from confman_tui.results.store.manifest import ManifestMetrics, MonitoringInfo
 from confman_tui.results.verdict import Verdict, short_reason, verdict_of
 
 
-def verdict_fields_of_result(ended: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
-    return verdict_fields(verdict_of(ended))
+def verdict_fields_of_result(result: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
+    return verdict_fields(verdict_of(result))
 
 
 def verdict_fields(verdict: Verdict) -> dict[str, Any]:
@@ -36,14 +36,14 @@ def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
     return found
 
 
-def _monitoring_info(use: WatchUse) -> MonitoringInfo:
-    pace = use.pace
+def _monitoring_info(usage: WatchUse) -> MonitoringInfo:
+    pace = usage.pace
     return MonitoringInfo(
         poll_s=pace.poll_s,
         alert_s=pace.poll_alert_s,
         probe_s=pace.probe_s,
-        polls=use.polls,
-        probe_writes=use.probe_writes,
+        polls=usage.polls,
+        probe_writes=usage.probe_writes,
     )
 
 
@@ -64,7 +64,7 @@ def scenario_run_metrics(result: ScenarioResult) -> ManifestMetrics:
 
 
 def series_run_metrics(series: RunSeries) -> ManifestMetrics:
-    """Return totals over the steps. Only a capacity search has throughput and latency, those of the rate it found."""
+    """Return totals over the steps; throughput and p99 are set only for a capacity search, from its best trial."""
     results = [result for point in series.points for result in point.results]
     verified = [one.verification for one in results if one.verification is not None and one.verification.conclusive]
     found = series.capacity

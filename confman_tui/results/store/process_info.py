@@ -24,7 +24,7 @@ class RunEnvironment:
     git_branch: str
     pid: int
     started: float | None
-    """When this process was started; None if the system doesn't say."""
+    """When this process was started, in epoch seconds; None if the operating system does not report it."""
 
 
 def collect_environment() -> RunEnvironment:
@@ -43,11 +43,11 @@ def package_versions(versions: Mapping[str, str]) -> dict[str, str]:
     return {name: version for name, version in versions.items() if name not in ("python", "platform")}
 
 
-def machine_of(found: Mapping[str, Any], versions: Mapping[str, str]) -> Machine:
+def machine_of(machine_json: Mapping[str, Any], versions: Mapping[str, str]) -> Machine:
     return Machine(
-        cores=found["cpu_usable"] or found["cpu_count"],
-        model=found["cpu_model"],
-        memory_bytes=found["memory_bytes"],
-        kernel=f"{found['system']} {found['kernel']}",
+        cores=machine_json["cpu_usable"] or machine_json["cpu_count"],
+        model=machine_json["cpu_model"],
+        memory_bytes=machine_json["memory_bytes"],
+        kernel=f"{machine_json['system']} {machine_json['kernel']}",
         python=versions["python"],
     )

@@ -31,7 +31,7 @@ class RunFolder:
         parent = output_dir / RUNS
         try:
             parent.mkdir(parents=True, exist_ok=True)
-            self.path = _new_folder(parent, manifest.id)
+            self.path = _create_unique_folder(parent, manifest.id)
         except OSError as error:
             raise ResultsError(f"{parent}: the run can't be saved there: {os_error_text(error)}") from error
         self.manifest = msgspec.structs.replace(manifest, id=self.path.name)
@@ -61,10 +61,10 @@ class RunFolder:
         shutil.rmtree(self.path, ignore_errors=True)
 
 
-def _new_folder(parent: Path, wanted: str) -> Path:
+def _create_unique_folder(parent: Path, preferred_name: str) -> Path:
     for number in range(1, _MAX_ID_SUFFIX):
-        path = parent / (wanted if number == 1 else f"{wanted}-{number}")
+        path = parent / (preferred_name if number == 1 else f"{preferred_name}-{number}")
         with contextlib.suppress(FileExistsError):
             path.mkdir()
             return path
-    raise FileExistsError(f"{wanted} and {_MAX_ID_SUFFIX:,} more are there already")
+    raise FileExistsError(f"{preferred_name} and {_MAX_ID_SUFFIX:,} more are there already")

@@ -45,19 +45,19 @@ class StoredRun:
         return self.manifest.id
 
     def siblings(self, manifests: Iterable[Manifest]) -> tuple[StoredRun, ...]:
-        """Return the saved runs of these manifests, which are in the same parent folder."""
+        """Return a `StoredRun` for each manifest, assuming that its folder is next to this run's folder."""
         return tuple(StoredRun(one, self.folder.parent / one.id) for one in manifests)
 
-    def path(self, kind: str) -> Path:
-        """Return the run's file of a kind such as ``timeline.csv``, even if partial. Raises ResultsError if missing."""
+    def path(self, suffix: str) -> Path:
+        """Find the file with a suffix such as ``timeline.csv``, even if partial. Raises ResultsError if missing."""
         names = _file_names(self.folder) or []
-        for wanted in (kind, f"{kind}.part"):
+        for wanted in (suffix, f"{suffix}.part"):
             with contextlib.suppress(OSError):
                 if wanted in names and (self.folder / wanted).is_file():
                     return self.folder / wanted
             if found := [name for separator in "_-" for name in names if name.endswith(separator + wanted)]:
                 return self.folder / found[0]
-        raise ResultsError(f"{self.folder} holds no {kind}")
+        raise ResultsError(f"{self.folder} holds no {suffix}")
 
     def result(self) -> ScenarioResult | None:
         """Read the result (for a drill, that of its load); None for a series or an incomplete run."""
@@ -77,19 +77,19 @@ class StoredRun:
                 return read_series(path)
         return None
 
-    def document(self, kind: str) -> Any:
+    def document(self, suffix: str) -> Any:
         """Parse one of the run's JSON files; None if it is missing."""
-        path = self.path_or_none(kind)
+        path = self.path_or_none(suffix)
         if path is None:
             return None
         try:
-            return read_json(path, kind)
+            return read_json(path, suffix)
         except INVALID_DOCUMENT_ERRORS as error:
             raise error if isinstance(error, ResultsError) else ResultsError(f"{path} is broken") from error
 
-    def path_or_none(self, kind: str) -> Path | None:
+    def path_or_none(self, suffix: str) -> Path | None:
         try:
-            return self.path(kind)
+            return self.path(suffix)
         except ResultsError:
             return None
 
@@ -101,7 +101,7 @@ def read_manifest_with_verdict(folder: Path) -> Manifest:
     metrics = manifest.figures
     overloaded = metrics.state == State.FAILED and metrics.exit_code in OVERLOAD_CODES
     unmeasured = overloaded and manifest.stopped_early and metrics.requests == 0
-    if overloaded and not unmeasured and _is_trial(manifest, folder):
+    if overloaded and not unmeasured and _is_capacity_trial(manifest, folder):
         metrics = msgspec.structs.replace(metrics, state=State.OVER_LIMIT.value, exit_code=EXIT_OK)
         return msgspec.structs.replace(manifest, figures=metrics)
     if (metrics.state and not unmeasured) or not manifest.complete:
@@ -118,7 +118,7 @@ def read_manifest_with_verdict(folder: Path) -> Manifest:
     )
 
 
-def _is_trial(step: Manifest, folder: Path) -> bool:
+def _is_capacity_trial(step: Manifest, folder: Path) -> bool:
     with contextlib.suppress(ResultsError, ValueError):
         return bool(step.parent and read_manifest(folder.with_name(step.parent)).objective)
     return False
@@ -130,9 +130,9 @@ class RunStore:
 
     output_dir: Path
     problems: tuple[str, ...] = ()
-    """Damage found by the last reading, one sentence each; other runs are not affected."""
+    """One message for each damaged or duplicate run found by the latest listing; other runs are not affected."""
     damaged: dict[str, str] = field(default_factory=dict)
-    """For each run whose manifest can't be read, the error message by run ID. These are also in ``problems``."""
+    """The error message by run ID for each unreadable manifest. The messages are also in ``problems``."""
 
     @property
     def folder(self) -> Path:
@@ -151,7 +151,7 @@ class RunStore:
             and (since is None or one.started >= since)
             and (label is None or one.label == label)
         ]
-        return tuple(sorted(fitting, key=_start_order, reverse=True))
+        return tuple(sorted(fitting, key=_start_time_sort_key, reverse=True))
 
     def _read_manifests(self) -> list[Manifest]:
         if not self.output_dir.is_dir():
@@ -165,28 +165,27 @@ class RunStore:
         self.problems, self.damaged = (*problems, *damaged.values()), damaged
         return manifests
 
-    def find(self, text: str) -> StoredRun:
-        """Find a run by directory, unique part of its ID, or ``latest`` (the newest run or series). Raises
-        UsageError."""
-        return _run_in_directory(text) or self._find_among(self.runs(), text)
+    def find(self, reference: str) -> StoredRun:
+        """Find a run by directory, unique part of its ID, or ``latest`` (newest run or series). Raises UsageError."""
+        return _run_in_directory(reference) or self._find_among(self.runs(), reference)
 
-    def _find_among(self, runs: Sequence[Manifest], text: str) -> StoredRun:
+    def _find_among(self, runs: Sequence[Manifest], reference: str) -> StoredRun:
         if not runs:
             raise UsageError(
                 f"no runs are saved in {self.output_dir}; a run with --headless or in the TUI creates some"
             )
-        if text == LATEST:
+        if reference == LATEST:
             return self._to_stored_run(next((one for one in runs if one.id == runs[0].parent), runs[0]))
         for fits in (str.__eq__, str.startswith, str.__contains__):
-            found = [one for one in runs if text and fits(one.id, text)]
+            found = [one for one in runs if reference and fits(one.id, reference)]
             if len(found) == 1:
                 return self._to_stored_run(found[0])
             if found:
                 names = ", ".join(one.id for one in found[:_MAX_CANDIDATES_SHOWN])
                 more = f" and {len(found) - _MAX_CANDIDATES_SHOWN:,} more" if len(found) > _MAX_CANDIDATES_SHOWN else ""
-                raise UsageError(f"'{one_line(text, 80)}' matches {len(found):,} runs: {names}{more}")
+                raise UsageError(f"'{one_line(reference, 80)}' matches {len(found):,} runs: {names}{more}")
         raise UsageError(
-            f"no run in {self.output_dir} has the id '{one_line(text, 80)}'; `confman-tui runs` lists them"
+            f"no run in {self.output_dir} has the id '{one_line(reference, 80)}'; `confman-tui runs` lists them"
         )
 
     def _to_stored_run(self, manifest: Manifest) -> StoredRun:
@@ -196,7 +195,7 @@ class RunStore:
         """Return the runs with this label, newest first and without copies."""
         return tuple(
             self._to_stored_run(one)
-            for one in sorted(without_copies(self.runs(label=label)), key=_start_order, reverse=True)
+            for one in sorted(without_copies(self.runs(label=label)), key=_start_time_sort_key, reverse=True)
         )
 
     def repeats(self, run: StoredRun) -> tuple[StoredRun, ...]:
@@ -246,20 +245,22 @@ class RunStore:
         return remove_runs([self._to_stored_run(one) for one in self.prunable(keep)])
 
 
-def _run_in_directory(text: str) -> StoredRun | None:
-    """Return the run in this directory, or None if the text may be an id; raises UsageError for any other path."""
+def _run_in_directory(reference: str) -> StoredRun | None:
+    """Return the run in this directory, or None if the reference may be an ID. Raises UsageError for other paths."""
     # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
-    if text and os.path.lexists(Path(text, FILE_NAME)):
-        folder = Path(os.path.realpath(text))
+    if reference and os.path.lexists(Path(reference, FILE_NAME)):
+        folder = Path(os.path.realpath(reference))
         return StoredRun(read_manifest_with_verdict(folder), folder)
-    if os.sep in text or text in (os.curdir, os.pardir):
-        why = f"holds no {FILE_NAME}" if os.path.isdir(text) else "is not a directory"  # noqa: PTH112
-        raise UsageError(f"'{one_line(text, 200)}' {why}; a run is an ID, {LATEST}, or a directory such as runs/ID")
+    if os.sep in reference or reference in (os.curdir, os.pardir):
+        why = f"holds no {FILE_NAME}" if os.path.isdir(reference) else "is not a directory"  # noqa: PTH112
+        raise UsageError(
+            f"'{one_line(reference, 200)}' {why}; a run is an ID, {LATEST}, or a directory such as runs/ID"
+        )
     return None
 
 
 def families_in(folder: Path) -> Families:
-    """Return the repeats and series among the runs in this folder; none if it can't be listed."""
+    """Index the runs in this folder by repeat group and series; the index is empty if the folder can't be listed."""
     with contextlib.suppress(ResultsError):
         return Families(_manifests_in(folder, [])[0])
     return Families(())
@@ -301,18 +302,18 @@ def _file_names(folder: Path) -> list[str] | None:
         return None
 
 
-def _start_order(one: Manifest) -> tuple[float, str]:
-    return one.started, one.id
+def _start_time_sort_key(run: Manifest) -> tuple[float, str]:
+    return run.started, run.id
 
 
 def remove_runs(runs: Sequence[StoredRun]) -> tuple[str, ...]:
     """Delete the runs' folders and return their IDs. Raises ResultsError at the first failure."""
     for run in runs:
-        _remove(run.folder)
+        _remove_folder(run.folder)
     return tuple(run.id for run in runs)
 
 
-def _remove(folder: Path) -> None:
+def _remove_folder(folder: Path) -> None:
     try:
         shutil.rmtree(folder)
     except FileNotFoundError:

@@ -33,8 +33,7 @@ class ResultWriter:
     """None if the folder could not be created: results are then only published."""
 
     def save_scenario(self, result: ScenarioResult) -> None:
-        """Save one repeat's result in its folder and mark the run complete, unless it is a drill that awaits its
-        rounds."""
+        """Save one repeat's result in its folder and mark the run complete, except for a drill (see `drill`)."""
         if folder := self._folder_unless_removed():
             with self._reporting_errors():
                 files = tuple(map(str, sorted(folder.path.glob("[!.]*"))))
@@ -43,36 +42,35 @@ class ResultWriter:
                     **manifest_fields_of(result), complete=folder.manifest.complete or folder.manifest.kind != "drill"
                 )
 
-    def publish_scenario(self, result: ScenarioResult, step: str = "") -> ScenarioResult:
-        """Write the result to the output folder and return it with the file names. For a step of a series, ``step`` is
-        the base name of its files, and only lost writes are written, so that an ordinary run's files are not
-        replaced."""
+    def publish_scenario(self, result: ScenarioResult, step_stem: str = "") -> ScenarioResult:
+        """Write the result to the output folder and return it with the file names. A series step (``step_stem`` is its
+        files' base name) writes only its lost writes, so that an ordinary run's files are not replaced."""
         with self._reporting_errors():
-            if not step:
+            if not step_stem:
                 return save_result(result, self.settings, self.cluster())
-            if lost := write_lost(self.settings.output_dir, result.tier, step, result.verification):
+            if lost := write_lost(self.settings.output_dir, result.tier, step_stem, result.verification):
                 return replace(result, files=(*result.files, str(lost)))
         return result
 
-    def drill(self, ended: DrillEnded) -> None:
+    def drill(self, result: DrillEnded) -> None:
         """Save a drill's result in the run's folder and in the output folder."""
         if folder := self._folder_unless_removed():
             with self._reporting_errors():
-                save_drill(ended, folder.path, self.settings.tier, self.cluster())
+                save_drill(result, folder.path, self.settings.tier, self.cluster())
                 folder.update(
                     complete=True,
-                    figures=msgspec.structs.replace(folder.manifest.figures, **verdict_fields_of_result(ended)),
+                    figures=msgspec.structs.replace(folder.manifest.figures, **verdict_fields_of_result(result)),
                 )
         with self._reporting_errors():
-            save_drill(ended, self.settings.output_dir, self.settings.tier, self.cluster())
+            save_drill(result, self.settings.output_dir, self.settings.tier, self.cluster())
 
-    def series(self, series: RunSeries, **manifest: Any) -> RunSeries:
-        """Save and publish a series, and return it with the file names. Keyword arguments update its manifest."""
+    def series(self, series: RunSeries, **manifest_changes: Any) -> RunSeries:
+        """Save and publish a series, and return it with the file names."""
         if folder := self._folder_unless_removed():
             with self._reporting_errors():
                 save_series(replace(series, files=()), self.settings, self.cluster(), folder.path)
                 metrics = series_run_metrics(series)
-                folder.update(complete=True, stopped_early=series.stopped_early, figures=metrics, **manifest)
+                folder.update(complete=True, stopped_early=series.stopped_early, figures=metrics, **manifest_changes)
         with self._reporting_errors():
             return save_series(series, self.settings, self.cluster())
         return series

@@ -25,15 +25,13 @@ class ClusterChanged:
 
 @dataclass(frozen=True, slots=True)
 class HealthChanged:
-    """The cluster's health was assessed."""
+    """The cluster's health was assessed; problems were ``raised`` (new) or ``cleared`` since the previous event."""
 
     health: ClusterHealth
     news: bool = True
     """Whether a finding or a role has changed since the previous event, and not only numbers."""
     raised: tuple[HealthFinding, ...] = ()
-    """Health problems that are new since the previous event."""
     cleared: tuple[HealthFinding, ...] = ()
-    """Health problems that have ended since the previous event."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,10 +43,10 @@ class FactObserved:
 
 @dataclass(frozen=True, slots=True)
 class WritesAcknowledged:
-    """The writes of the load and of monitoring that were acknowledged since the last such event (about 5 a second)."""
+    """The load and probe writes acknowledged since the previous such event; emitted about 5 times a second."""
 
     counts: tuple[tuple[float, int], ...]
-    """(start of a slot of 50 ms, acknowledgements in it), in order, empty slots left out."""
+    """(start time, acknowledged writes) for each 50 ms slot, in order; empty slots are left out."""
     at: float
     open_window: WriteWindow | None = None
     """The write downtime that is in progress, if any."""
@@ -83,7 +81,7 @@ class ElectionMeasured:
 
 @dataclass(frozen=True, slots=True)
 class ReturnMeasured:
-    """A failed node has caught up, or the wait for it ended. Emitted again once its effect on writes is known."""
+    """A node's recovery was measured, or the wait for it ended. Emitted again once its effect on writes is known."""
 
     returned: NodeRecovery
 

@@ -35,7 +35,7 @@ class Roles:
         self.nodes: dict[str, Track[tuple[NodeState, int | None]]] = {}
         """Each node's state and term, by base URL."""
         self.leader_of: dict[int, str] = {}
-        """By term, the last node that was seen to lead it."""
+        """The base URL of the last leader seen in each term, by term."""
         self._changes: deque[LeadershipStart] = deque(maxlen=MAX_RECORDS)
         self._last_leader_and_term: tuple[str, int | None] | None = None
         self._leader_reported_with_old_term = False
@@ -47,17 +47,17 @@ class Roles:
         clone.nodes = {node: track.copy() for node, track in self.nodes.items()}
         return clone
 
-    def update(self, news: ClusterView | Fact) -> None:
-        match news:
+    def update(self, observation: ClusterView | Fact) -> None:
+        match observation:
             case ClusterView():
-                self._apply_view(news)
+                self._apply_view(observation)
             case Fact(FactKind.TERM_ADVANCED, at, term=int(term)):
                 self.term.set(at, term)
             case Fact(FactKind.LEADER_LOST, at):
                 self.leader.set(at, None)
             case Fact(FactKind.LEADER_SERVING, at, str(node)):
                 self.leader.set(at, node)
-                self._record_leader_change(LeadershipStart(at, node, news.term))
+                self._record_leader_change(LeadershipStart(at, node, observation.term))
 
     def _record_leader_change(self, change: LeadershipStart) -> None:
         """Record a new leader. After a transfer, etcd briefly reports it with the old term; that is one change."""

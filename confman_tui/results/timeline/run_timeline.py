@@ -36,7 +36,7 @@ NodeNamer = Callable[[str | None], str]
 _DOWNTIME_END_CONFIRMATION_TIMEOUT_S = 1.0
 """An outage whose end is not confirmed within this time is dropped."""
 _FAULT_TOLERANCE_S = 1.0
-"""A fault explains an outage that began within this time of it, since requests may be in flight or late."""
+"""An outage is attributed to a fault if it began within this time of the fault: requests may be in flight or late."""
 
 
 class RunTimeline:
@@ -46,7 +46,6 @@ class RunTimeline:
         self.faults: deque[Fault] = deque(maxlen=MAX_RECORDS)
         self.elections: list[Election] = []
         self.returns: list[NodeRecovery] = []
-        """How each node recovered after its fault was undone."""
         self.windows: deque[WriteWindow] = deque(maxlen=MAX_RECORDS)
         """Finished periods of write downtime."""
         self.streams: list[StreamSample] = []
@@ -83,7 +82,7 @@ class RunTimeline:
                 if self._ongoing_downtime is not None and self._ongoing_downtime.start <= window.start:
                     self._abandoned.append(replace(self._ongoing_downtime, end=window.start))
                     self._ongoing_downtime = None
-                self._drop_abandoned_within(window)
+                self._drop_cut_off_downtimes(window)
             case WritesAcknowledged():
                 self._add_acknowledgements(event)
             case HealthChanged(health):
@@ -119,30 +118,29 @@ class RunTimeline:
         ):
             self._downtime_awaiting_close = None
         if self._ongoing_downtime is not None:
-            self._drop_abandoned_within(self._ongoing_downtime)
+            self._drop_cut_off_downtimes(self._ongoing_downtime)
         elif before is not None and event.counts:
             self._downtime_awaiting_close = replace(before, end=event.counts[0][0])
         elif before is not None:
             self._abandoned.append(replace(before, end=event.at))
 
-    def _drop_abandoned_within(self, window: WriteWindow) -> None:
-        """Drop the abandoned downtimes that this period covers: a write was in flight after all, so it had not
-        ended."""
+    def _drop_cut_off_downtimes(self, window: WriteWindow) -> None:
+        """Drop downtimes that were cut off when write attempts seemed to cease, but that continued in this window."""
         while self._abandoned and self._abandoned[-1].start >= window.start - _FAULT_TOLERANCE_S:
             self._abandoned.pop()
 
     def faults_between(self, start: float, end: float) -> tuple[Fault, ...]:
         return tuple(fault for fault in self.faults if start <= fault.at < end)
 
-    def outages(self, began: float, ended: float, now: float | None = None) -> tuple[Outage, ...]:
-        """Return the write downtimes that overlap the interval, unclipped; ongoing ones end at ``now`` or ``ended``."""
-        now = ended if now is None else now
+    def outages(self, start: float, end: float, now: float | None = None) -> tuple[Outage, ...]:
+        """Return the write downtimes that overlap the interval, unclipped; ongoing ones end at ``now`` or ``end``."""
+        now = end if now is None else now
         unsettled = filter(None, (*self._abandoned, self._downtime_awaiting_close, self._ongoing_downtime))
         windows = (*self.windows, *(replace(one, end=None) if (one.end or now) > now else one for one in unsettled))
-        found = (self._outage(one, now) for one in windows if (one.end or now) > began and one.start < ended)
+        found = (self._outage_from_window(one, now) for one in windows if (one.end or now) > start and one.start < end)
         return tuple(sorted(found, key=lambda one: one.start))
 
-    def _outage(self, window: WriteWindow, now: float) -> Outage:
+    def _outage_from_window(self, window: WriteWindow, now: float) -> Outage:
         end = window.end or max(now, window.start)
         start = window.start if window.seconds is None else end - window.seconds
         before = self.elections[: bisect_left(self.elections, end, key=lambda one: one.origin)]
@@ -163,9 +161,8 @@ class RunTimeline:
         return Outage(start, end - start, window.uncertainty_s, fault, cause, lasting=window.end is None)
 
     def interruptions(self, start: float, end: float, now: float) -> list[tuple[float, float, float]]:
-        """Return (start, end, seconds) of each period without a leader or without writes that overlaps the interval.
-        Overlapping periods are merged. ``seconds`` is the longest write downtime in the period or, if it has none, its
-        length."""
+        """Return (start, end, seconds) of each leaderless period or write downtime that overlaps the interval, merging
+        overlaps. ``seconds`` is the period's longest write downtime or, if it has none, its length."""
         spans = [(one.start, one.end, one.seconds) for one in self.outages(start, end, now)]
         earliest = min(start, spans[0][0]) if spans else start
         led = self.roles.leader.between(earliest - 3600.0, self.roles.known_until or start)
@@ -179,7 +176,7 @@ class RunTimeline:
 
 
 def elected_at(election: Election) -> float:
-    """Return when the new leader was first seen to lead or, without a winner, the time of the last step seen."""
+    """Return when the new leader was first seen or, without a winner, when the last election phase was (epoch s)."""
     steps = (election.serving_s, election.claim_s, election.term_s, election.lost_s)
     return election.origin + next((after for after in steps if after is not None), 0.0)
 
@@ -205,15 +202,13 @@ def outages_by_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:
 class IncidentKind(StrEnum):
     FAULT = "fault"
     LOST = "lost"
-    """The leader was lost."""
     ELECTION = "election"
     OUTAGE = "outage"
     RETURN = "return"
-    """A node recovered from a fault."""
     LOAD = "load"
     """The rate was changed, or the generator became the limit."""
     OTHER = "other"
-    """Writes stalled, or a fault command took effect."""
+    """For example, writes stalled, the membership changed, or a fault command took effect."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -225,19 +220,19 @@ class Incident:
     text: str
 
 
-def incidents_of(result: ScenarioResult, name: NodeNamer = node_display_name) -> tuple[Incident, ...]:
-    return tuple(sorted(_unsorted_incidents(result, name), key=lambda one: one.at))
+def incidents_of(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> tuple[Incident, ...]:
+    return tuple(sorted(_unsorted_incidents(result, name_of), key=lambda one: one.at))
 
 
-def _unsorted_incidents(result: ScenarioResult, name: NodeNamer) -> Iterator[Incident]:
+def _unsorted_incidents(result: ScenarioResult, name_of: NodeNamer) -> Iterator[Incident]:
     started = result.outcome.started
     for one in result.faults:
         fault = Fault(one.kind, one.node, started - result.warmup_s + one.offset_s, one.by, one.amount, peer=one.peer)
         missed = f" was not possible: {one.not_done}" if one.not_done else ""
-        yield Incident(fault.at, IncidentKind.FAULT, fault_text(fault, name) + missed)
+        yield Incident(fault.at, IncidentKind.FAULT, fault_text(fault, name_of) + missed)
         if one.returned_early_s is not None:
             at = fault.at - one.offset_s + one.returned_early_s
-            yield Incident(at, IncidentKind.OTHER, f"{name(one.node)} returned early, before the fault was undone")
+            yield Incident(at, IncidentKind.OTHER, f"{name_of(one.node)} returned early, before the fault was undone")
         if (ran := one.command) is not None:
             for after_s, text in ((ran.returned_s, ran.problem or "returned"), (ran.seen_s, "took effect")):
                 if after_s is not None:
@@ -248,7 +243,7 @@ def _unsorted_incidents(result: ScenarioResult, name: NodeNamer) -> Iterator[Inc
         yield Incident(started + changed.after_s, IncidentKind.LOAD, f"rate {changed.rate:g}/s")
     if (bound := result.generator_bound) is not None and bound.since is not None:
         yield Incident(bound.since, IncidentKind.LOAD, f"generator-bound: {bound.reason}")
-    yield from cluster_incidents(result.elections, result.outages, result.returns, name)
+    yield from cluster_incidents(result.elections, result.outages, result.returns, name_of)
     yield from membership_incidents(result.membership_changes)
 
 
@@ -259,80 +254,79 @@ def membership_incidents(changes: Sequence[Fact]) -> Iterator[Incident]:
 def cluster_incidents(
     elections: Sequence[Election],
     outages: Sequence[Outage],
-    returns: Sequence[NodeRecovery],
-    name: NodeNamer = node_display_name,
+    recoveries: Sequence[NodeRecovery],
+    name_of: NodeNamer = node_display_name,
 ) -> Iterator[Incident]:
     for election in elections:
         if election.lost_s is not None:
             yield Incident(
-                election.origin + election.lost_s, IncidentKind.LOST, f"{name(election.old_leader)} lost as leader"
+                election.origin + election.lost_s, IncidentKind.LOST, f"{name_of(election.old_leader)} lost as leader"
             )
-        yield Incident(elected_at(election), IncidentKind.ELECTION, election_text(election, name))
+        yield Incident(elected_at(election), IncidentKind.ELECTION, election_text(election, name_of))
         if election.stuck_writes:
             yield Incident(
                 election.origin + (election.first_write_s or 0.0),
                 IncidentKind.OTHER,
-                stalled_writes_text(election, name),
+                stalled_writes_text(election, name_of),
             )
     for outage in outages:
-        yield Incident(outage.start, IncidentKind.OUTAGE, outage_text(outage, name))
-    for back in returns:
-        yield Incident(back.at + (back.total_s or 0.0), IncidentKind.RETURN, recovery_text(back, name))
+        yield Incident(outage.start, IncidentKind.OUTAGE, outage_text(outage, name_of))
+    for back in recoveries:
+        yield Incident(back.at + (back.total_s or 0.0), IncidentKind.RETURN, recovery_text(back, name_of))
 
 
-def fault_text(fault: Fault, name: NodeNamer = node_display_name) -> str:
-    node, peer = name(fault.node) if fault.node else "a node", fault.peer and name(fault.peer)
+def fault_text(fault: Fault, name_of: NodeNamer = node_display_name) -> str:
+    node, peer = name_of(fault.node) if fault.node else "a node", fault.peer and name_of(fault.peer)
     return f"{format_fault(fault.kind, node, fault.amount, peer)} ({fault.by})"
 
 
-def election_cause_text(election: Election, name: NodeNamer = node_display_name) -> str:
+def election_cause_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
     """Return why the leader was lost, such as ``kill 127.0.0.1:6100 (you)``; empty if not determined."""
     if election.fault is not None:
-        return fault_text(election.fault, name)
+        return fault_text(election.fault, name_of)
     if election.cause is None:
         return ""
     word = "cause unknown" if election.cause is ElectionCause.UNKNOWN else election.cause.text
     return f"{word}: {election.evidence}" if election.evidence else word
 
 
-def election_text(election: Election, name: NodeNamer = node_display_name) -> str:
+def election_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
     how = "leads again, still" if election.stalled else "took over" if election.transfer else "elected"
-    text = f"{name(election.new_leader)} {how} in term {election.term_after}"
+    text = f"{name_of(election.new_leader)} {how} in term {election.term_after}"
     if election.term_after is None:
-        text = f"{name(election.new_leader)} {'leads again' if election.stalled else 'elected'}"
+        text = f"{name_of(election.new_leader)} {'leads again' if election.stalled else 'elected'}"
     if election.new_leader is None:
         text = "election without a winner"
     text += "" if election.serving_s is None else f" after {election.serving_s:.2f} s"
-    return "; ".join(filter(None, (text, election_cause_text(election, name))))
+    return "; ".join(filter(None, (text, election_cause_text(election, name_of))))
 
 
-def stalled_writes_text(election: Election, name: NodeNamer = node_display_name) -> str:
+def stalled_writes_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
     some = "1 write was" if election.stuck_writes == 1 else f"{election.stuck_writes:,} writes were"
-    return (
-        f"{some} stalled for {election.stuck_s:.1f} s on {' and '.join(map(name, (election.stuck_on or '').split()))}"
-    )
+    nodes = " and ".join(map(name_of, (election.stuck_on or "").split()))
+    return f"{some} stalled for {election.stuck_s:.1f} s on {nodes}"
 
 
-def outage_text(outage: Outage, name: NodeNamer = node_display_name) -> str:
+def outage_text(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
     text = f"write downtime {outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
     text += ", until the end of the run" if outage.lasting else ""
-    return "; ".join(filter(None, (text, outage_cause(outage, name))))
+    return "; ".join(filter(None, (text, outage_cause(outage, name_of))))
 
 
-def outage_cause(outage: Outage, name: NodeNamer = node_display_name) -> str:
-    return fault_text(outage.fault, name) if outage.fault is not None else outage.cause
+def outage_cause(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
+    return fault_text(outage.fault, name_of) if outage.fault is not None else outage.cause
 
 
-def recovery_text(back: NodeRecovery, name: NodeNamer = node_display_name) -> str:
-    cost = recovery_impact_text(back) if back.over else "the run ended before the recovery was measured in full"
-    return f"{name(back.node)} back: {'; '.join(filter(None, (recovery_steps_text(back), cost)))}"
+def recovery_text(recovery: NodeRecovery, name_of: NodeNamer = node_display_name) -> str:
+    cost = recovery_impact_text(recovery) if recovery.over else "the run ended before the recovery was measured in full"
+    return f"{name_of(recovery.node)} back: {'; '.join(filter(None, (recovery_steps_text(recovery), cost)))}"
 
 
-def recovery_steps_text(returned: NodeRecovery) -> str:
+def recovery_steps_text(recovery: NodeRecovery) -> str:
     steps = (
-        ("responds", "no response", returned.answers_s),
-        ("follows", "does not follow", returned.follows_s),
-        ("caught up", "not seen to catch up", returned.caught_up_s),
+        ("responds", "no response", recovery.answers_s),
+        ("follows", "does not follow", recovery.follows_s),
+        ("caught up", "not seen to catch up", recovery.caught_up_s),
     )
     parts: list[str] = []
     for done, missing, after_s in steps:
@@ -342,12 +336,12 @@ def recovery_steps_text(returned: NodeRecovery) -> str:
     return ", ".join(parts)
 
 
-def recovery_impact_text(returned: NodeRecovery) -> str:
+def recovery_impact_text(recovery: NodeRecovery) -> str:
     parts = []
-    if returned.dip_s:
-        parts.append(f"writes at {100 * (returned.dip_share or 0.0):.0f} % for {returned.dip_s:.1f} s")
-    if returned.writes_failed:
-        parts.append(f"{returned.writes_failed:,} write{'s' * (returned.writes_failed != 1)} failed")
-    if returned.election_s is not None:
-        parts.append(f"leader lost again after {returned.election_s:.2f} s")
+    if recovery.dip_s:
+        parts.append(f"writes at {100 * (recovery.dip_share or 0.0):.0f} % for {recovery.dip_s:.1f} s")
+    if recovery.writes_failed:
+        parts.append(f"{recovery.writes_failed:,} write{'s' * (recovery.writes_failed != 1)} failed")
+    if recovery.election_s is not None:
+        parts.append(f"leader lost again after {recovery.election_s:.2f} s")
     return ", ".join(parts)
