@@ -1,4 +1,4 @@
-"""``confman-tui demo``: the cluster alone, in the foreground, until a signal ends it."""
+"""``confman-tui demo``: runs only the demo cluster, in the foreground, until a signal ends it."""
 
 from __future__ import annotations
 
@@ -22,9 +22,8 @@ class _SignalReceived(Exception):
 
 def run_foreground(cluster: ProcessCluster, say: Callable[[str], None], timing: str = "") -> int:
     """Run the cluster until SIGINT, SIGTERM or SIGHUP, and return the exit code. Main thread only. A second signal
-    kills the nodes and exits at once. Dead nodes are not restarted. ``say`` prints a line for the user; ``timing`` is a
-    banner line that describes the cluster's Raft timing. Raises UsageError if the cluster can't start, ClusterError if
-    it never gets ready."""
+    kills the nodes and exits at once. Dead nodes are not restarted. ``timing`` is the banner's line on Raft's timeouts.
+    Raises UsageError if the cluster can't start, ClusterError if it never gets ready."""
     ended = False
 
     def end(name: str) -> None:
@@ -54,24 +53,26 @@ def run_foreground(cluster: ProcessCluster, say: Callable[[str], None], timing: 
             cluster.stop()
 
 
-def _wait_and_print_banner(cluster: ProcessCluster, say: Callable[[str], None], timing: str) -> None:
+def _wait_and_print_banner(cluster: ProcessCluster, print_line: Callable[[str], None], timing_text: str) -> None:
     if not cluster.wait_ready(READY_TIMEOUT_S):
         missing = [url for url in cluster.urls if not cluster.alive(url)]
         if missing:
             raise ClusterError(f"The demo cluster failed to start: {', '.join(missing)} has ended.")
-        say(f"No leader yet after {READY_TIMEOUT_S:g} s; the nodes keep trying.")
-    say("The demo cluster is running:")
+        print_line(f"No leader yet after {READY_TIMEOUT_S:g} s; the nodes keep trying.")
+    print_line("The demo cluster is running:")
     pids = cluster.pids
     for url in cluster.urls:
-        say(f"  {url}  (process {pids[url]})" if url in pids else f"  {url}  (has ended)")
-    say(f"  data and log files: {cluster.data_folder}")
-    if timing:
-        say(f"  {timing}")
+        print_line(f"  {url}  (process {pids[url]})" if url in pids else f"  {url}  (has ended)")
+    print_line(f"  data and log files: {cluster.data_folder}")
+    if timing_text:
+        print_line(f"  {timing_text}")
     if cluster.system is CONFMAN:
-        say(
+        print_line(
             "  acknowledged writes are "
             + ("fsynced (--demo-fsync)" if cluster.fsync else "not fsynced (no --demo-fsync)")
         )
-        say("API keys, in the header X-Api-Key: confman_dev_abc123 has full access, confman_dev_reader may read.")
-    say(f"In another terminal: confman-tui --host {cluster.urls[0]} --nodes {','.join(cluster.urls)}")
-    say(f"Ctrl-C or kill {os.getpid()} ends it.")
+        print_line(
+            "API keys, in the header X-Api-Key: confman_dev_abc123 has full access, confman_dev_reader may read."
+        )
+    print_line(f"In another terminal: confman-tui --host {cluster.urls[0]} --nodes {','.join(cluster.urls)}")
+    print_line(f"Ctrl-C or kill {os.getpid()} ends it.")

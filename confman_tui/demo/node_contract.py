@@ -7,7 +7,7 @@ from dataclasses import dataclass
 import msgspec
 
 EXIT_PORT_TAKEN = 98
-"""EADDRINUSE's number: this node's HTTP port is taken."""
+"""Linux's number for EADDRINUSE: this node's HTTP port is taken."""
 EXIT_DAMAGED = 65
 """EX_DATAERR of sysexits.h: the node's stored data is damaged."""
 EXIT_DISK = 74
@@ -18,7 +18,7 @@ EXIT_FOLDER_TAKEN = 75
 
 @dataclass(frozen=True, slots=True)
 class NodeOptions:
-    """A node's settings, sent as the first message to its process."""
+    """A node's settings, sent as the first message to its process. ``rtt_ms`` is the simulated Raft round-trip time."""
 
     name: str
     nodes: dict[str, str]

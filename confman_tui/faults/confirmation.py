@@ -1,4 +1,4 @@
-"""Lists what a drill or a schedule will run, undo included: one command per line, in order."""
+"""Lists the commands that a drill (a series of leader faults) or a fault schedule will run, for confirmation."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
 def schedule_commands(
     schedule: Schedule, means: FaultMeans, commands_of: Callable[[FaultStep, FaultKind], Sequence[str]]
 ) -> list[str]:
-    """List a schedule's faults and undos by time. ``commands_of`` returns no lines while the nodes are unknown."""
+    """List a schedule's fault and undo commands by time; where ``commands_of`` returns none, show a template."""
     actions: list[tuple[float, bool, FaultStep, FaultKind]] = []
     for at, step in enumerate(schedule):
         if step.kind is not None:
@@ -61,13 +61,19 @@ def schedule_commands(
     ]
 
 
-def _command_template(means: FaultMeans, kind: FaultKind) -> str:
-    """Return the line for a node that is not known yet, with its placeholders left in."""
-    if why := means.why_unsupported(kind):
+def _command_template(fault_methods: FaultMeans, kind: FaultKind) -> str:
+    """Return the command line for a node that is not known yet, with its placeholders left in."""
+    if why := fault_methods.why_unsupported(kind):
         return f"# no {kind}: {why}"
-    return shlex.join(redact_secrets(means.template(kind))) if kind in means.commands else f"{kind} that node"
+    return (
+        shlex.join(redact_secrets(fault_methods.template(kind)))
+        if kind in fault_methods.commands
+        else f"{kind} that node"
+    )
 
 
-def confirmation_required_error(what: str, lines: Sequence[str], flags: str = "--yes") -> UsageError:
-    listed = "".join(f"  {line}\n" for line in lines)
-    return UsageError(f"nothing was done yet. {what} would run, in this order:\n{listed}Add {flags} if that is right")
+def confirmation_required_error(activity: str, commands: Sequence[str], flags: str = "--yes") -> UsageError:
+    listed = "".join(f"  {line}\n" for line in commands)
+    return UsageError(
+        f"nothing was done yet. {activity} would run, in this order:\n{listed}Add {flags} if that is right"
+    )

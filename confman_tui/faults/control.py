@@ -43,7 +43,7 @@ class NodeControl(Protocol):
         """Delay the node's outgoing Raft messages."""
 
     def lose(self, node: str, share: float, /) -> FaultCommand | None:
-        """Drop this share of the node's incoming Raft messages."""
+        """Drop this fraction (0 to 1) of the node's incoming Raft messages."""
 
     def heal(self, node: str) -> FaultCommand | None:
         """Restore the node's Raft links, and end all their impairments."""
@@ -52,10 +52,10 @@ class NodeControl(Protocol):
         """Start a killed or stopped node again, with its data."""
 
     def describe(self, node: str, kind: str, peer: str = "") -> str:
-        """Return what the user must confirm before this fault: the target process, or the command that would be run."""
+        """Return the text that the user confirms before this fault: the target process, or the command to be run."""
 
     def prepare(self, node: str) -> None:
-        """Optionally do the slow preparations for a fault that is due in a second or two. Never raises."""
+        """Optionally do slow work, such as a process lookup, a second or two before a fault. Never raises."""
 
 
 class RefusesLinkFaults:
@@ -82,7 +82,7 @@ class EndedNode(NamedTuple):
 
 
 class DemoControl(NodeControl, Protocol):
-    """The demo cluster as a session uses it. All methods are thread-safe and may block."""
+    """The interface through which a session runs the demo cluster. All methods are thread-safe and may block."""
 
     @property
     def urls(self) -> tuple[str, ...]: ...

@@ -28,9 +28,9 @@ from confman_tui.settings.fault_means import REQUIRED_UNDO, CommandTarget, Fault
 LOOKUP_VALID_S = 3.0
 """How long the result of a process lookup stays valid."""
 _GUARD_TIMEOUT_S = 10.0
-_LONGEST_LINE = 2000
+_MAX_COMMAND_LINE_CHARS = 2000
 BY_SIGNALS = FaultMeans(signals=True)
-"""The default: signals only, without any command."""
+"""The default way to inject faults: by signals only, without user-supplied commands."""
 _FAULT_ENDED_BY = {
     FaultKind.RESUME: FaultKind.PAUSE,
     FaultKind.KILL: FaultKind.PAUSE,
@@ -81,7 +81,7 @@ class ExternalNodes(RefusesLinkFaults):
             return self._redacted_command(FaultKind(kind), node, peer)
         if kind == FaultKind.RESTART:
             return (
-                printable_line(shlex.join(self._ended_processes[node].arguments), _LONGEST_LINE)
+                printable_line(shlex.join(self._ended_processes[node].arguments), _MAX_COMMAND_LINE_CHARS)
                 if node in self._ended_processes
                 else ""
             )
@@ -106,7 +106,7 @@ class ExternalNodes(RefusesLinkFaults):
             self._shown_processes.pop(node, None)
             self._ended_processes[node] = found
             if node in self._paused:
-                self._forget_pause(node)
+                self._unregister_pause(node)
             return None
 
     def terminate(self, node: str) -> FaultCommand:
@@ -132,7 +132,7 @@ class ExternalNodes(RefusesLinkFaults):
                 ) from None
             self._paused[node] = found
             if not found.send(signal.SIGSTOP):
-                self._forget_pause(node)
+                self._unregister_pause(node)
                 raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be paused")
             self._shown_processes.pop(node, None)
             return None
@@ -144,7 +144,7 @@ class ExternalNodes(RefusesLinkFaults):
             paused = self._paused.get(node)
             if paused is not None:
                 gone = not paused.send(signal.SIGCONT)
-                self._forget_pause(node)
+                self._unregister_pause(node)
                 if gone:
                     raise FaultRefusedError(f"pid {paused.pid} has ended while it was paused")
             return None
@@ -191,14 +191,14 @@ class ExternalNodes(RefusesLinkFaults):
             )
         return found
 
-    def _forget_pause(self, node: str) -> None:
+    def _unregister_pause(self, node: str) -> None:
         del self._paused[node]
         with suppress(FaultRefusedError):
             self.guard.submit(Task(node, ends=FaultKind.PAUSE))
 
     # -- commands
 
-    def _placeholders(self, node: str) -> CommandTarget:
+    def _placeholder_values(self, node: str) -> CommandTarget:
         member = self._member_names[node] = self._member_of(node) or self._member_names.get(node, "")
         number = self._nodes.index(node) + 1 if node in self._nodes else 0  # see `names_nodes_by_position`
         return CommandTarget(host_of(node), port_of(node), number, self._name_of(node), member)
@@ -208,7 +208,9 @@ class ExternalNodes(RefusesLinkFaults):
             raise FaultRefusedError(why)
         peer = (peer or self._peers.get(node, "")) if has_peer_placeholder(self._means.commands[kind]) else ""
         try:
-            return self._means.command_line(kind, self._placeholders(node), self._placeholders(peer) if peer else None)
+            return self._means.command_line(
+                kind, self._placeholder_values(node), self._placeholder_values(peer) if peer else None
+            )
         except ValueError as error:
             raise FaultRefusedError(f"{' or '.join(filter(None, (node, peer)))} {error}") from None
 

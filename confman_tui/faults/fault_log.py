@@ -23,10 +23,10 @@ from confman_tui.systems.vitals import HealthLimits
 
 BY_OTHERS = "someone else"
 """The value of `Fault.by` when a supervisor such as systemd, or an operator, undid the fault."""
-_REJOIN_DISTURBS_S = 5.0
+_REJOIN_ELECTION_WINDOW_S = 5.0
 """For this long, a node that came back may start an election with its higher term."""
-_DOWN_AFTER_S = 2.0
-_CUTS_INCOMING = (FaultKind.ISOLATE, FaultKind.DEAFEN)
+_SILENCE_COUNTS_AS_DOWN_S = 2.0
+_FAULTS_BLOCKING_INCOMING = (FaultKind.ISOLATE, FaultKind.DEAFEN)
 
 
 class FaultLog:
@@ -40,7 +40,6 @@ class FaultLog:
         links_in_process: bool = True,
         health: HealthTracker | None = None,
     ) -> None:
-        """``links_in_process``: whether link faults end with a node's process, as on the demo cluster."""
         self.health = health or HealthTracker(HealthLimits())
         self.health.cut_links = lambda: [(one.node, one.fault.peer) for one in self.unrecovered() if one.fault.peer]
         self.view = view
@@ -57,7 +56,7 @@ class FaultLog:
         self._blamed: set[FaultCycle] = set()
 
     def record(self, request: Fault, problem: str = "") -> None:
-        """Record a fault or an undo; ``problem``: why the undo could not even be started."""
+        """Record a fault or an undo. ``problem`` is set if the undo could not even be started."""
         if not problem:
             self.requests.append(request)
         for cycle in self.awaiting_undo(request.node):
@@ -122,10 +121,11 @@ class FaultLog:
             node.node
             for node in view.present
             if node.state in NO_RESPONSE_STATES and not self.unrecovered(node.node)
-            if node.state is NodeState.REFUSED or view.at - (node.since or view.at) >= _DOWN_AFTER_S
+            if node.state is NodeState.REFUSED or view.at - (node.since or view.at) >= _SILENCE_COUNTS_AS_DOWN_S
         ]
 
     def member_name(self, node: str) -> str:
+        """Return the node's name in the cluster's member list; empty if the cluster reports only an ID, or no list."""
         member = self.view.membership.member(node)
         return member.name if member and self.view.membership.reported and member.name != member.raft_id else ""
 
@@ -143,10 +143,11 @@ class FaultLog:
 
     @property
     def isolated(self) -> frozenset[str]:
-        return frozenset(cycle.node for cycle in self.awaiting_undo() if cycle.fault.kind in _CUTS_INCOMING)
+        """The nodes that an injected fault keeps from receiving Raft messages."""
+        return frozenset(cycle.node for cycle in self.awaiting_undo() if cycle.fault.kind in _FAULTS_BLOCKING_INCOMING)
 
     def blame(self, old_leader: str, lost: float) -> Fault | None:
-        """Return the fault that explains losing the leader at time ``lost``; each only once."""
+        """Return the fault that explains the leader's loss at the time ``lost``. No fault is returned twice."""
         active = [cycle for cycle in self.cycles if _in_effect(cycle, lost)]
         suspects = [cycle for cycle in active if old_leader in cycle.fault.nodes and cycle not in self._blamed]
         away = [cycle for cycle in active if cycle.fault.kind in REMOVES_NODE]
@@ -159,10 +160,10 @@ class FaultLog:
         return suspects[-1].fault
 
     def suspect(self, lost: float) -> str:
-        """Describe another action of ours that may have deposed a leader; empty if none."""
+        """Describe a recent undo or link fault that may have deposed the leader at the time ``lost``; empty if none."""
         for cycle in reversed(self.cycles):
             kind, ended = cycle.fault.kind, cycle.ended_at
-            if not cycle.problem and ended is not None and 0.0 <= lost - ended < _REJOIN_DISTURBS_S:
+            if not cycle.problem and ended is not None and 0.0 <= lost - ended < _REJOIN_ELECTION_WINDOW_S:
                 return f"this program had ended the {kind} of a node {lost - ended:.1f} s before"
             if kind in (*ONE_WAY_FAULTS, *PARTIAL) and _in_effect(cycle, lost):
                 return f"this program was disturbing a node's links ({kind})"

@@ -1,5 +1,5 @@
-"""Talks to the guard, a process that runs fault commands and undoes faults when we exit, even by SIGKILL. A lasting
-fault is registered before it is injected; when its standard input ends, the guard undoes all of them and exits."""
+"""The client of the guard: a process that runs fault commands and undoes faults when we exit, even by SIGKILL. A
+lasting fault (pause, isolation) is registered before injection, and undone when the guard's standard input ends."""
 
 from __future__ import annotations
 
@@ -36,10 +36,10 @@ class Undo(msgspec.Struct, frozen=True):
     """How to end a lasting fault: a command's argv, or SIGCONT to a process."""
 
     words: tuple[str, ...] = ()
-    """The command's argv; empty if SIGCONT is to be sent to ``pid`` instead."""
+    """Empty if SIGCONT is to be sent to ``pid`` instead."""
     pid: int = 0
     created: float = 0.0
-    """psutil's creation time, which guards against pid reuse."""
+    """The process's creation time according to psutil, which guards against pid reuse."""
 
 
 class Task(msgspec.Struct, frozen=True, tag=True):
@@ -56,7 +56,7 @@ class Task(msgspec.Struct, frozen=True, tag=True):
     ends: FaultKind | None = None
     """The lasting fault that is over once this task has succeeded."""
     number: int = 0
-    """Identifies the task in `Done`."""
+    """The task's ID, which its `Done` message repeats."""
 
 
 class Done(msgspec.Struct, frozen=True, tag=True):
@@ -79,7 +79,7 @@ class UndoFailed(msgspec.Struct, frozen=True, tag=True):
         return f"{self.task.node} may still be {state}: the command that ends that {self.problem}{way}"
 
 
-def _environment() -> Iterator[tuple[str, str]]:
+def _environment_as_latin1() -> Iterator[tuple[str, str]]:
     for key, text in os.environb.items():
         yield key.decode("latin-1"), text.decode("latin-1")
 
@@ -112,7 +112,9 @@ class Guard:
             terminal = os.dup(STDERR)
             try:
                 self._process = process = start(MODULE, str(terminal), own_session=True, inherit=(terminal,))
-                process.send(Begin({key: text for key, text in _environment() if key not in SECRET_VARIABLES}))
+                process.send(
+                    Begin({key: text for key, text in _environment_as_latin1() if key not in SECRET_VARIABLES})
+                )
             except OSError as error:
                 raise FaultRefusedError(f"nothing was done: the guard can't be started ({error.strerror})") from error
             finally:
@@ -123,7 +125,7 @@ class Guard:
                 self.submit(Task(task.node, lasting=task.lasting, undo=task.undo))
 
     def submit(self, task: Task) -> Future[str]:
-        """Send a task to the guard; the future gets `Done.problem`. Raises FaultRefusedError without a guard."""
+        """Send a task to the guard; the future's result is `Done.problem`. May raise FaultRefusedError."""
         with self._lock:
             self.start()
             assert self._process is not None

@@ -31,8 +31,8 @@ _CREATION_TIME_TOLERANCE_S = 2.0
 _MAX_OUTPUT_CHARS = 200
 
 
-class _Node:
-    """One node's commands, one after another, and the lasting faults that they have caused."""
+class _NodeTasks:
+    """The queue of one node's commands, which run in order, and the pauses and isolations to undo at exit."""
 
     def __init__(self) -> None:
         self.executor = ThreadPoolExecutor(1)
@@ -40,12 +40,12 @@ class _Node:
 
 
 class GuardProcess:
-    """Runs the program's tasks until its messages end."""
+    """Runs the tasks that the parent program sends, and undoes the remaining faults when standard input closes."""
 
     def __init__(self, terminal: int) -> None:
         """``terminal`` is the file descriptor for warnings once the program is gone."""
         self._terminal = terminal
-        self._nodes: defaultdict[str, _Node] = defaultdict(_Node)
+        self._nodes: defaultdict[str, _NodeTasks] = defaultdict(_NodeTasks)
         self._ending = threading.Event()
         self._send_lock = threading.Lock()
 
@@ -65,13 +65,13 @@ class GuardProcess:
             node.executor.shutdown()
 
     def _report(self, message: Done | UndoFailed) -> bool:
-        """Send a message to the program; return False if it is gone."""
+        """Send a message to the parent program; return False if the parent has exited."""
         with self._send_lock, suppress(OSError):
             send(STDOUT, message)
             return True
         return False
 
-    def _run_task(self, node: _Node, task: Task) -> None:
+    def _run_task(self, node: _NodeTasks, task: Task) -> None:
         if task.lasting is not None:
             if self._ending.is_set():
                 return
@@ -88,33 +88,35 @@ class GuardProcess:
             node.lasting_faults.pop(task.ends, None)
         self._report_done(task, problem)
 
-    def _report_done(self, task: Task, problem: str) -> None:
-        self._report(Done(task.number, problem))
+    def _report_done(self, task: Task, error_text: str) -> None:
+        self._report(Done(task.number, error_text))
 
-    def _run(self, argv: Sequence[str], log: str = "") -> str:
-        """Run a command in a session of its own. Returns what went wrong; empty if it succeeded."""
+    def _run(self, argv: Sequence[str], log_path: str = "") -> str:
+        """Run a command in its own process session, and return an error text; empty on success."""
         began = monotonic()
         try:
-            with open(log, "ab+", opener=_open_private) if log else tempfile.TemporaryFile() as output:
+            with open(log_path, "ab+", opener=_open_owner_only) if log_path else tempfile.TemporaryFile() as output:
                 process = subprocess.Popen(
                     argv, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True
                 )
                 while process.poll() is None:
                     took = monotonic() - began
-                    if not log and took >= (COMMAND_TIMEOUT_AT_EXIT_S if self._ending.is_set() else COMMAND_TIMEOUT_S):
+                    if not log_path and took >= (
+                        COMMAND_TIMEOUT_AT_EXIT_S if self._ending.is_set() else COMMAND_TIMEOUT_S
+                    ):
                         with suppress(ProcessLookupError, PermissionError):
                             os.killpg(process.pid, signal.SIGKILL)
                         process.wait()
-                        return f"did not return for {took:.0f} s and was ended{_last_line(output)}"
+                        return f"did not return for {took:.0f} s and was ended{_last_output_line(output)}"
                     with suppress(subprocess.TimeoutExpired):
-                        process.wait(None if log else 0.1)
+                        process.wait(None if log_path else 0.1)
                 code = process.returncode
                 how = f"ended with code {code}" if code > 0 else f"was ended by signal {-code}"
-                return how + _last_line(output) if code else ""
+                return how + _last_output_line(output) if code else ""
         except (OSError, ValueError) as error:
             return f"can't be run: {argv[0]}: {getattr(error, 'strerror', None) or error}"
 
-    def _undo_all(self, node: _Node) -> None:
+    def _undo_all(self, node: _NodeTasks) -> None:
         for task in node.lasting_faults.values():
             for tried in range(UNDO_ATTEMPTS_AT_EXIT):
                 sleep(float(tried > 0))
@@ -135,11 +137,11 @@ class GuardProcess:
         return ""
 
 
-def _open_private(path: str, flags: int) -> int:
+def _open_owner_only(path: str, flags: int) -> int:
     return os.open(path, flags, 0o600)
 
 
-def _last_line(output: IO[bytes]) -> str:
+def _last_output_line(output: IO[bytes]) -> str:
     end = output.seek(0, os.SEEK_END)
     output.seek(max(0, end - 4096))
     lines = output.read().decode("utf-8", "replace").split("\n")

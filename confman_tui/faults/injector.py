@@ -34,21 +34,20 @@ _HANGING_CLIENTS_WARNING = (
 
 @dataclass(frozen=True, slots=True)
 class FaultPlan:
-    """The effect of a fault, shown before it is injected."""
+    """A preview of a fault, shown to the user before the fault is injected."""
 
     node: str
     kind: FaultKind
     target: str
-    """The pid and command line of the process, or the command that would be run."""
+    """The command that would be run if `by_command` is set; otherwise the pid and command line of the process."""
     needs_confirmation: bool
-    """True on a user's cluster, and where no quorum would be left."""
+    """True on any cluster but the demo, and for a fault that would leave no quorum."""
     warning: str
-    """What the user should know first, in plain sentences; may be empty."""
+    """The risks to show to the user; may be empty."""
     by_command: bool = False
-    """Whether the target is a command that would be run."""
     removes_quorum: bool = False
     commands: tuple[str, ...] = ()
-    """What would be run, undo included, in order."""
+    """The command lines of the fault and its undo, in order."""
 
 
 class FaultInjector:
@@ -63,7 +62,7 @@ class FaultInjector:
         ended: Callable[[], Sequence[str]] = tuple,
         clock: Clock = now,
     ) -> None:
-        """``ended`` returns the nodes whose process has exited. They can be restarted whatever the cause was."""
+        """``ended`` returns the nodes whose process has exited, which may be restarted whatever the cause was."""
         self.log = log
         self.means = means
         """How faults are injected: by signals, by the user's commands or in the demo."""
@@ -107,7 +106,7 @@ class FaultInjector:
         return risks[0] if all(risks) else ""
 
     def _node_and_peer(self, kind: FaultKind, node: str, peer: str) -> tuple[str, str]:
-        """Return the node that a fault is recorded for, and its peer. A partition without one gets a follower."""
+        """Return (the node that the fault is recorded for, its peer). A partition's peer defaults to a follower."""
         if kind is not FaultKind.PARTITION:
             return node, ""
         view = self.log.view
@@ -118,7 +117,7 @@ class FaultInjector:
         return (peer, node) if swap else (node, peer)
 
     def command(self, kind: FaultKind, node: str, process: str = "", peer: str = "") -> str:
-        """Return the line that a confirmation shows for a fault or an undo; ``process``: the target of a signal."""
+        """Return the confirmation line for a fault or an undo. ``process`` describes the process to be signalled."""
         if why := self.means.why_unsupported(kind):
             return f"# no {kind}: {why}"
         if kind in self.means.commands:
@@ -146,7 +145,7 @@ class FaultInjector:
                     raise FaultRefusedError(f"the command for {action} would be the same for several nodes: {line}")
 
     def prepare(self, nodes: Iterable[str]) -> None:
-        """Do the slow part of a fault on these nodes ahead of time. May take some hundred ms."""
+        """Look up these nodes' processes and start the guard ahead of a fault. May take a few hundred ms."""
         for node in nodes:
             self._control.prepare(node)
 
@@ -160,8 +159,8 @@ class FaultInjector:
         keep_quorum: bool = True,
         peer: str = "",
     ) -> Fault:
-        """Inject a fault or an undo. Pass ``keep_quorum=False`` only if the user chose to lose the quorum. For ``by``,
-        ``amount`` (None: the kind's default) and ``peer``, see `Fault`."""
+        """Inject a fault or an undo. ``by`` names the requester; ``amount`` is a delay in seconds or a loss fraction
+        (None: the default). Pass ``keep_quorum=False`` only if the user chose to lose the quorum."""
         with self._lock:
             node, peer = self._node_and_peer(kind, node, peer)
             self._check(kind, node, peer)
@@ -184,7 +183,7 @@ class FaultInjector:
                 cycle.undo = self._apply(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by, None)
 
     def revive(self, by: str = "you") -> tuple[tuple[Fault, ...], tuple[str, ...]]:
-        """Undo every fault and restart nodes that exited by themselves; return the requests and error messages."""
+        """Undo all faults and restart nodes that exited by themselves; return (undos requested, error messages)."""
         done: list[Fault] = []
         failed: list[str] = []
         ended = self._exited_nodes()
@@ -199,7 +198,7 @@ class FaultInjector:
         return tuple(done), tuple(failed)
 
     def resume_all(self, by: str = "exit") -> tuple[Fault, ...]:
-        """Resume every node that was paused here, at the end of the program. Other faults stay."""
+        """Resume every node that this injector paused, when the program exits. Other faults stay."""
         done = []
         for fault in self.active_faults():
             if fault.kind is FaultKind.PAUSE:
@@ -208,7 +207,7 @@ class FaultInjector:
         return tuple(done)
 
     def remedy(self, cycle: FaultCycle) -> str:
-        """Return how the user can bring back a node that this fault left down; empty on the demo cluster."""
+        """Return advice on how to bring back a node that this fault left down; empty on the demo cluster."""
         undo = UNDONE_BY[cycle.fault.kind]
         if undo in self.means.commands:
             with suppress(FaultRefusedError):
@@ -243,6 +242,7 @@ class FaultInjector:
         return fault
 
     def _check(self, kind: FaultKind, node: str, peer: str) -> None:
+        """Raise FaultRefusedError unless this fault or undo is possible on the node now."""
         view = self.log.view
         if node not in view.membership.endpoints:
             if view.membership.member(node) is not None:

@@ -1,4 +1,4 @@
-"""The life cycle of one fault, whether from a key, a schedule or a drill. No I/O: views carry the time.
+"""The life cycle of one fault, requested by a key press, a schedule or a drill. No I/O: time comes from `ClusterView`.
 
 requested -> command finished -> effect observed -> undo requested -> recovery observed
 
@@ -31,7 +31,8 @@ _SIGNAL_DELAY_S = 0.1
 
 
 class FaultTransition(Enum):
-    """A step in a fault's life cycle that is reported to the user."""
+    """A step in a fault's life cycle, reported to the user: the command FINISHED, the effect was CONFIRMED, the node
+    RETURNED_EARLY (before the undo), or the node's recovery is OVERDUE."""
 
     FINISHED = auto()
     CONFIRMED = auto()
@@ -68,13 +69,12 @@ class FaultCycle:
     """When the command that injects the fault finished."""
     effect_at: float | None = None
     confirmed_by: str = ""
-    """What confirmed the effect: ``polls`` or, where polls can't show it, ``command`` or ``program``."""
+    """What confirmed the effect: ``polls``, ``command`` (it succeeded) or ``program`` (we applied it directly)."""
     problem: str = ""
-    """Why the fault counts as not injected."""
     undo: Fault | None = None
-    """The latest attempt to undo it, or the kill that superseded it."""
+    """The latest attempt to undo the fault, or the kill that superseded the fault."""
     undo_problem: str = ""
-    """Why that attempt failed."""
+    """Why `undo` failed; empty if it did not."""
     undo_applied: bool = False
     returned_early_at: float | None = None
     """When the node responded again before we undid the fault."""
@@ -90,11 +90,11 @@ class FaultCycle:
     blocked: bool = False
     """Whether another of our faults prevents the recovery."""
     in_verdict: bool = False
-    """Whether this node's failure to recover has already been counted against a run."""
+    """Whether the node's failure to recover has already been counted in a run's verdict."""
     _unaffected: bool = False
-    """Whether the node carried on at a time when polls would have shown the fault."""
+    """Whether the node still responded when the fault should already have been visible."""
     _down_at: float | None = None
-    _waiting_since: float = 0.0
+    _recovery_wait_started_at: float = 0.0
 
     def __post_init__(self) -> None:
         if self.fault.command is None:
@@ -107,7 +107,7 @@ class FaultCycle:
 
     @property
     def observed(self) -> Fault:
-        """The fault with the time of its effect instead of that of the request."""
+        """A copy of the fault whose time is that of its effect, if known, instead of that of its request."""
         return self.fault if self.effect_at is None else replace(self.fault, at=self.effect_at)
 
     @property
@@ -142,19 +142,18 @@ class FaultCycle:
         return self.open and self.ended_at is not None and not (self.overdue or self.blocked)
 
     def undo_requested(self, undo: Fault, problem: str = "") -> Iterator[FaultTransition]:
-        """Record an attempt to undo the fault; ``problem``: why it failed at once."""
+        """Record an attempt to undo the fault. ``problem`` is the error text if the attempt failed at once."""
         if self.pending and (command := self.fault.command) is not None:
             if command.problem or self._unaffected or command.returned is None:
-                yield self._no_effect()
+                yield self._mark_no_effect()
             else:
                 self.effect_at, self.confirmed_by = command.returned, "command"
                 yield FaultTransition.CONFIRMED
-        self.undo, self.undo_problem, self.overdue, self._waiting_since = undo, problem, "", undo.at
+        self.undo, self.undo_problem, self.overdue, self._recovery_wait_started_at = undo, problem, "", undo.at
         self.undo_applied = undo.command is None and not problem
 
     def observe(self, view: ClusterView, lagging: bool = False) -> Iterator[FaultTransition]:
-        """Update from the view after a poll, yielding transitions; ``lagging``: the node has not applied missed
-        entries."""
+        """Update from the latest poll's view, and yield transitions. ``lagging``: the node's log is still behind."""
         command, node = self.fault.command, view.node(self.node)
         if self.finished_at is None and command is not None and command.returned is not None:
             self.finished_at = command.returned
@@ -169,14 +168,14 @@ class FaultCycle:
         elif self._down_at is not None:
             self._down_at, back = None, self.fault.kind not in LINK_FAULTS
         if self.ended_at is None and self._runs_again(view):
-            self.returned_early_at = self._waiting_since = view.at
+            self.returned_early_at = self._recovery_wait_started_at = view.at
             yield FaultTransition.RETURNED_EARLY
         if self.ended_at is not None:
             yield from self._observe_undo(view, back)
             yield from self._observe_recovery(view, self.ended_at, lagging)
 
     def needs_observation(self, now: float) -> bool:
-        """Return whether further views can change anything."""
+        """Return whether further calls of `observe` can still change this cycle's state."""
         late = self.fault.kind in ENDS_PROCESS and now - self.fault.at < _LATE_EFFECT_S
         succeeded = self.fault.command is not None and not self.fault.command.problem
         return self.open or (bool(self.problem) and late and succeeded)
@@ -199,7 +198,7 @@ class FaultCycle:
         self._unaffected = (view.node(self.node).last_answer or 0.0) > shows_at
         limit_s = SHUTDOWN_WITHIN_S if kind is FaultKind.STOP else EFFECT_WITHIN_S
         if view.at > shows_at + (_EFFECT_AFTER_FAILURE_S if command.problem else limit_s):
-            yield self._no_effect()
+            yield self._mark_no_effect()
 
     def _effect_visible_since(self, view: ClusterView) -> float | None:
         node = view.node(self.node)
@@ -218,7 +217,7 @@ class FaultCycle:
         )
         return view.at if cut_off else None
 
-    def _no_effect(self) -> FaultTransition:
+    def _mark_no_effect(self) -> FaultTransition:
         command = self.fault.command
         assert command is not None
         failure = command.problem or ("had no visible effect" if command.returned else "did not finish")
@@ -237,18 +236,18 @@ class FaultCycle:
         margin_s = 0.0 if self.confirmed_by == "polls" else _CONFIRMING_SILENCE_S
         return (view.node(self.node).last_answer or 0.0) > self.effect_at + margin_s
 
-    def _observe_undo(self, view: ClusterView, back: bool) -> Iterator[FaultTransition]:
+    def _observe_undo(self, view: ClusterView, responds_again: bool) -> Iterator[FaultTransition]:
         command = None if self.undo is None else self.undo.command
-        if command is not None and back and command.seen is None:
+        if command is not None and responds_again and command.seen is None:
             command.seen = view.at
         if command is None or self.undo_applied:
             return
         # A restart command that runs the server in the foreground never finishes.
-        if back or (command.returned is not None and not command.problem):
-            self.undo_applied, self.undo_problem, self._waiting_since = True, "", view.at
+        if responds_again or (command.returned is not None and not command.problem):
+            self.undo_applied, self.undo_problem, self._recovery_wait_started_at = True, "", view.at
             yield FaultTransition.UNDONE
         elif command.returned is not None and not self.undo_problem:
-            self.undo_problem, self._waiting_since = f"the command {command.problem}", view.at
+            self.undo_problem, self._recovery_wait_started_at = f"the command {command.problem}", view.at
             yield FaultTransition.UNDO_FAILED
 
     def _observe_recovery(self, view: ClusterView, ended_at: float, lagging: bool) -> Iterator[FaultTransition]:
@@ -262,14 +261,14 @@ class FaultCycle:
             self.behind = "not seen to recover"
         if not self.behind:
             if self.caught_up_at is None:
-                self.caught_up_at = self._waiting_since = view.at
+                self.caught_up_at = self._recovery_wait_started_at = view.at
             if not self.was_voter or view.membership.votes([self.node]):
                 self.recovered_at, self.overdue = view.at, ""
                 return
             self.behind = "without a vote"
         if self.blocked:
-            self._waiting_since = view.at
+            self._recovery_wait_started_at = view.at
         limit_s = min(self.limits.recovery_s, EFFECT_WITHIN_S) if self.undo_problem else self.limits.recovery_s
-        if not self.overdue and view.at - self._waiting_since >= limit_s:
+        if not self.overdue and view.at - self._recovery_wait_started_at >= limit_s:
             self.overdue = f"still {self.behind} after {view.at - ended_at:.0f} s"
             yield FaultTransition.OVERDUE

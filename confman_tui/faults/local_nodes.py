@@ -17,8 +17,8 @@ _FORWARDERS = frozenset(
 """Proxies that may listen in place of a node: their CPU is not the node's."""
 
 
-def _addresses(node: str) -> frozenset[str]:
-    """Resolve the node's host; empty if that fails."""
+def _resolve_host(node: str) -> frozenset[str]:
+    """Return the IP addresses of the node's host; empty if the lookup fails."""
     try:
         found = socket.getaddrinfo(host_of(node), port_of(node), type=socket.SOCK_STREAM)
     except OSError:
@@ -34,11 +34,11 @@ def local_nodes(nodes: Iterable[str]) -> tuple[str, ...]:
         for address in addresses
         if address.family in (socket.AF_INET, socket.AF_INET6)
     }
-    return tuple(node for node in nodes if is_loopback(node) or _addresses(node) & own)
+    return tuple(node for node in nodes if is_loopback(node) or _resolve_host(node) & own)
 
 
 def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
-    """Return the visible process listening at each node's address. Takes up to some 100 ms: call in a thread."""
+    """Return the process that listens at each node's address, where visible. Blocks for up to a few hundred ms."""
     try:
         sockets = listening_sockets()
     except (psutil.Error, OSError):
@@ -46,7 +46,7 @@ def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
     found: dict[str, psutil.Process] = {}
     for node in nodes:
         here = [(plain_ip(address), pid) for address, port, pid in sockets if port == port_of(node) and pid is not None]
-        addresses = _addresses(node)
+        addresses = _resolve_host(node)
         exact = {pid for address, pid in here if address in addresses}
         pids = exact or {pid for address, pid in here if address in WILDCARDS}
         if not pids:

@@ -26,7 +26,7 @@ _SECRET_PAIR = re.compile(rf"(?i)^((?:--?|/)?{_SECRET_NAME}\s*[=:]\s*)(.+)$", re
 _SECRET_OPTION = re.compile(rf"(?i)^(?:--?|/){_SECRET_NAME}$")
 _USER_IN_URL = re.compile(r"(?i)([a-z][a-z0-9+.-]*://)[^/@\s]+@")
 _CONFMAN_API_KEY = re.compile(r"confman_[A-Za-z0-9]+_\w+")
-_HIDDEN = "…"
+_REDACTED = "…"
 
 
 def format_command(arguments: Sequence[str]) -> str:
@@ -39,13 +39,13 @@ def redact_secrets(arguments: Sequence[str]) -> list[str]:
     hide_next = False
     for argument in arguments:
         if hide_next and not argument.startswith("-"):
-            shown.append(_HIDDEN)
+            shown.append(_REDACTED)
             hide_next = False
             continue
         hide_next = _SECRET_OPTION.match(argument) is not None
-        text = _SECRET_PAIR.sub(lambda found: found[1] + _HIDDEN, argument)
-        text = _USER_IN_URL.sub(lambda found: found[1] + _HIDDEN + "@", text)
-        shown.append(_CONFMAN_API_KEY.sub(_HIDDEN, text))
+        text = _SECRET_PAIR.sub(lambda found: found[1] + _REDACTED, argument)
+        text = _USER_IN_URL.sub(lambda found: found[1] + _REDACTED + "@", text)
+        shown.append(_CONFMAN_API_KEY.sub(_REDACTED, text))
     return shown
 
 
@@ -55,9 +55,9 @@ class Listener:
 
     pid: int
     created: float
-    """psutil's creation time, which guards against pid reuse."""
+    """The process's creation time according to psutil, which guards against pid reuse."""
     command: str
-    """Shortened and redacted, for display."""
+    """The command line for display: shortened, and with secrets redacted."""
     arguments: tuple[str, ...] = ()
     """The whole command line, redacted."""
 
@@ -87,7 +87,7 @@ class Listener:
         return False
 
 
-def _addresses(node: str) -> frozenset[str]:
+def _host_addresses(node: str) -> frozenset[str]:
     host = host_of(node)
     return _LOCALHOST if host == "localhost" else frozenset({host})
 
@@ -113,6 +113,7 @@ def listening_sockets() -> list[tuple[str, int, int | None]]:
 
 
 def _sockets_on_port(port: int) -> list[tuple[str, int | None]]:
+    """Return (address, pid) of each socket that listens on the port; pid is None if hidden."""
     try:
         return [(address, pid) for address, at, pid in listening_sockets() if at == port]
     except OSError as error:
@@ -128,7 +129,7 @@ def find_listener(node: str) -> Listener:
     if not is_loopback(node):
         raise FaultRefusedError(f"{node} is not on this machine's loopback, and faults stay on this machine")
     sockets = _sockets_on_port(port)
-    exact = [pid for address, pid in sockets if plain_ip(address) in _addresses(node)]
+    exact = [pid for address, pid in sockets if plain_ip(address) in _host_addresses(node)]
     pids = set(exact or [pid for address, pid in sockets if address in WILDCARDS])
     if not pids:
         if not sockets and accepts_connections(node):

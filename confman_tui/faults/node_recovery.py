@@ -9,13 +9,14 @@ from confman_tui.settings.fault_kinds import FaultKind
 
 @dataclass(frozen=True, slots=True)
 class NodeRecovery:
-    """One node's recovery, and its impact on the cluster. Steps are in seconds from ``at``; None: not seen."""
+    """A node's recovery and its impact on the cluster. Its steps (`answers_s`, `follows_s`, `caught_up_s`) are in
+    seconds after ``at``, or None if not observed."""
 
     node: str
     at: float
     """When the node was resumed, healed or restarted."""
     fault: FaultKind | None
-    """The fault that it recovers from; None: its process had ended by itself."""
+    """The fault that the node recovers from; None if its process had exited by itself."""
     by: str
     """Who undid the fault: ``you``, ``drill``, ``schedule``, ``exit`` or ``someone else``."""
     away_s: float | None = None
@@ -31,15 +32,15 @@ class NodeRecovery:
     dip_s: float | None = None
     """How long write throughput was lower than before; 0: never. None: the load was not steady."""
     dip_share: float | None = None
-    """The rate of acknowledged writes in that time, as a share of the rate before; None if there was no dip."""
+    """The write throughput during the dip, as a fraction of the throughput before; None without a dip."""
     writes_missed: float | None = None
-    """Writes missing in that time compared with the rate before; None if there was no dip."""
+    """How many fewer writes were acknowledged during the dip than at the earlier rate; None without a dip."""
     writes_failed: int = 0
     """Writes sent during the recovery that failed or timed out."""
     election_s: float | None = None
     """Seconds until the recovery caused the loss of the leader; None if it did not."""
     new_leader: str | None = None
-    """The leader after that, if known."""
+    """The winner of the election that the recovery caused, if known."""
     over: bool = False
     """Whether the measurement is complete, including the impact on throughput and leadership."""
 

@@ -17,7 +17,7 @@ from confman_tui.settings.fault_kinds import DEGRADES_LINKS, PAST_TENSE, REMOVES
 
 
 def unavailable(log: FaultLog) -> dict[str, str]:
-    """Return the states of the endpoints that a quorum can't rely on. A fault counts from request to recovery."""
+    """Map each endpoint that is unavailable for a quorum to a text of its state. Faults count until recovery."""
     view = log.view
     found = {
         node.node: why
@@ -34,8 +34,7 @@ def unavailable(log: FaultLog) -> dict[str, str]:
 
 
 def why_never_safe(membership: Membership, what: str) -> str:
-    """Return why even a healthy cluster would lose its quorum to one fault; empty if it would not. ``what`` names the
-    activity in the message, such as ``a drill``."""
+    """Return why even a healthy cluster would lose its quorum to one fault, or empty. ``what`` is e.g. ``a drill``."""
     voters, learners = len(membership.voters), len(membership.members) - len(membership.voters)
     if voters - 1 < membership.quorum:
         besides = f" and {learners} without a vote" * bool(learners)
@@ -52,7 +51,7 @@ def why_never_safe(membership: Membership, what: str) -> str:
 
 
 def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
-    """Return why this fault may leave no quorum, as a clause; empty if it is safe."""
+    """Return why this fault may leave no quorum, as part of a sentence; empty if the fault is safe."""
     already_away = any(cycle.fault.kind in REMOVES_NODE for cycle in log.awaiting_undo(node))
     membership = log.view.membership
     if kind not in (*REMOVES_NODE, *DEGRADES_LINKS) or already_away or not membership.votes([node]):
@@ -89,7 +88,7 @@ def risk_of_losing(health: ClusterHealth, endpoint: str, missing: Mapping[str, s
     return f"{text} ({'; '.join(causes)})" if causes else text
 
 
-def _why_unreliable(member: MemberHealth, missing: Mapping[str, str]) -> str:
+def _why_unreliable(member: MemberHealth, unavailable_states: Mapping[str, str]) -> str:
     if member.endpoint is None:
         return "not in --nodes, so it may be down" if member.voter else "not a voter"
-    return missing.get(member.endpoint) or (member.shortfall if member.voter else "not a voter")
+    return unavailable_states.get(member.endpoint) or (member.shortfall if member.voter else "not a voter")

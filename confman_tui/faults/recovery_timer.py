@@ -19,7 +19,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 
 STEPS_LIMIT_S = 60.0
-"""Recovery steps that a node has not completed within this time stay unknown."""
+"""A recovery's steps (responding, following the leader, catching up) that take longer than this stay unknown."""
 READS_LIMIT_S = 5.0
 """How long to wait for a first read from a node that already follows the leader."""
 ATTRIBUTION_WINDOW_S = 2.0
@@ -32,8 +32,8 @@ _MAX_WRITES_PER_KEY = 64
 
 
 @dataclass(slots=True)
-class _OpenRecovery:
-    """A recovery that is being measured, in absolute times."""
+class _RecoveryMeasurement:
+    """A recovery being measured, in absolute times. Dips and elections count as its impact up to `attribute_until`."""
 
     recovery: NodeRecovery
     steady_from: float | None
@@ -41,18 +41,18 @@ class _OpenRecovery:
     responded_at: float | None = None
     followed_at: float | None = None
     fresh_read_at: float | None = None
-    last_poll_sent: float = 0.0
-    last_conclusive_read: float = 0.0
+    last_poll_sent_at: float = 0.0
+    last_checked_read_at: float = 0.0
     uncertainty_s: float = 0.0
-    reads: int = 0
+    reads_seen: int = 0
     election: Election | None = None
     next_fault_at: float | None = None
     steps_reported: bool = False
     attribute_until: float = 0.0
-    newest: dict[str, deque[tuple[float, int]]] = field(default_factory=dict)
+    recent_writes: dict[str, deque[tuple[float, int]]] = field(default_factory=dict)
     """(acknowledged at, value) of each register's latest writes."""
 
-    def with_steps(self) -> NodeRecovery:
+    def with_timings(self) -> NodeRecovery:
         found = self.recovery
         caught_up = (
             None
@@ -84,7 +84,7 @@ class RecoveryTimer:
     def __init__(self, writes: WriteStream) -> None:
         self._writes = writes
         self._active_faults: dict[str, Fault] = {}
-        self._open_recoveries: list[_OpenRecovery] = []
+        self._open_recoveries: list[_RecoveryMeasurement] = []
         self._load_since = float("-inf")
         self._undisturbed_since = float("-inf")
         self._open_election: Election | None = None
@@ -92,14 +92,14 @@ class RecoveryTimer:
     def on_fault(self, fault: Fault) -> None:
         if fault.kind in ALL_FAULTS:
             self._active_faults.setdefault(fault.node, fault)
-            for opened in self._open_recoveries:
-                opened.next_fault_at = fault.at if opened.next_fault_at is None else opened.next_fault_at
+            for timing in self._open_recoveries:
+                timing.next_fault_at = fault.at if timing.next_fault_at is None else timing.next_fault_at
             return
         hurt = self._active_faults.pop(fault.node, None)
         kind, away_s = (None, None) if hurt is None else (hurt.kind, fault.at - hurt.at)
         found = NodeRecovery(fault.node, fault.at, kind, fault.by, away_s)
         steady_from = max(self._load_since, self._undisturbed_since) if self._open_election is None else None
-        self._open_recoveries.append(_OpenRecovery(found, steady_from))
+        self._open_recoveries.append(_RecoveryMeasurement(found, steady_from))
 
     def load_changed(self, at: float) -> None:
         """Record a change in the number of writers: throughput before and after can't be compared."""
@@ -112,108 +112,108 @@ class RecoveryTimer:
             self._undisturbed_since = election.origin + max(first, election.recover90_s or 0.0)
         if election.fault is not None:
             return
-        for opened in self._open_recoveries:
+        for timing in self._open_recoveries:
             lost = election.origin + (election.lost_s or 0.0)
-            of_it = opened.recovery.at <= lost and election.origin >= opened.recovery.at - SLACK_S
-            if of_it and (opened.election is None or opened.election.origin == election.origin):
-                opened.election = election
+            of_it = timing.recovery.at <= lost and election.origin >= timing.recovery.at - SLACK_S
+            if of_it and (timing.election is None or timing.election.origin == election.origin):
+                timing.election = election
 
     def polled(self, poll: Poll, view: ClusterView) -> None:
-        """Record a poll; ``view`` already includes it."""
-        for opened in self._open_recoveries:
-            if opened.steps_reported or poll.node != opened.recovery.node:
+        """Update the recoveries' step times from a poll, which ``view`` already reflects."""
+        for timing in self._open_recoveries:
+            if timing.steps_reported or poll.node != timing.recovery.node:
                 continue
-            if poll.kind is PollKind.ANSWER and poll.answered >= opened.recovery.at:
+            if poll.kind is PollKind.ANSWER and poll.answered >= timing.recovery.at:
                 # A poll sent before the fault ended shows that the node responds, but not its current state.
-                if opened.responded_at is None:
-                    opened.responded_at = opened.record_step(poll.answered, opened.last_poll_sent)
-                is_of_now = poll.sent >= opened.recovery.at
-                if opened.followed_at is None and is_of_now and not why_behind(view, view.node(poll.node)):
-                    opened.followed_at = opened.record_step(poll.answered, opened.last_poll_sent)
-            opened.last_poll_sent = poll.sent
+                if timing.responded_at is None:
+                    timing.responded_at = timing.record_step(poll.answered, timing.last_poll_sent_at)
+                is_of_now = poll.sent >= timing.recovery.at
+                if timing.followed_at is None and is_of_now and not why_behind(view, view.node(poll.node)):
+                    timing.followed_at = timing.record_step(poll.answered, timing.last_poll_sent_at)
+            timing.last_poll_sent_at = poll.sent
 
     def on_operation(self, operation: Operation) -> None:
-        for opened in self._open_recoveries:
+        for timing in self._open_recoveries:
             if operation.kind is Kind.REGISTER_WRITE:
                 if operation.outcome is WriteOutcome.ACKNOWLEDGED:
-                    writes = opened.newest.setdefault(operation.key, deque(maxlen=_MAX_WRITES_PER_KEY))
+                    writes = timing.recent_writes.setdefault(operation.key, deque(maxlen=_MAX_WRITES_PER_KEY))
                     writes.append((operation.end, operation.value))
                 continue
-            if operation.node == opened.recovery.node and not opened.steps_reported:
-                self._on_read(opened, operation)
+            if operation.node == timing.recovery.node and not timing.steps_reported:
+                self._on_read(timing, operation)
 
-    def _on_read(self, opened: _OpenRecovery, read: Operation) -> None:
-        at, answered = opened.recovery.at, read.ok
-        if answered and at <= read.end < (opened.responded_at or float("inf")):
+    def _on_read(self, timing: _RecoveryMeasurement, read: Operation) -> None:
+        at, answered = timing.recovery.at, read.ok
+        if answered and at <= read.end < (timing.responded_at or float("inf")):
             # A read waits for its response longer than a poll, which a node that is starting may miss.
-            opened.responded_at = opened.record_step(read.end, opened.last_poll_sent)
+            timing.responded_at = timing.record_step(read.end, timing.last_poll_sent_at)
         if read.start < at:
             return
-        opened.reads += 1
-        known = (value for end, value in opened.newest.get(read.key, ()) if end <= read.start)
+        timing.reads_seen += 1
+        known = (value for end, value in timing.recent_writes.get(read.key, ()) if end <= read.start)
         newest = max(known, default=0)
-        if answered and opened.fresh_read_at is None and 0 < newest <= read.value:
-            opened.fresh_read_at = opened.record_step(read.end, opened.last_conclusive_read)
+        if answered and timing.fresh_read_at is None and 0 < newest <= read.value:
+            timing.fresh_read_at = timing.record_step(read.end, timing.last_checked_read_at)
         if newest or not answered:
-            opened.last_conclusive_read = read.start
+            timing.last_checked_read_at = read.start
 
     def so_far(self, ended: Fault) -> NodeRecovery | None:
-        """Return the steps so far of the recovery that began with the undo ``ended``; None once it is over."""
+        """Return the step times measured so far for the recovery that began with the undo ``ended``; None once done."""
         key = (ended.node, ended.at)
         return next(
-            (one.with_steps() for one in self._open_recoveries if (one.recovery.node, one.recovery.at) == key), None
+            (one.with_timings() for one in self._open_recoveries if (one.recovery.node, one.recovery.at) == key), None
         )
 
     def tick(self, now: float) -> tuple[NodeRecovery, ...]:
         """Return the recoveries with new results; call after each `WriteStream.drain`."""
         found = tuple(self._new_results(now))
-        self._open_recoveries = [opened for opened in self._open_recoveries if not opened.recovery.over]
+        self._open_recoveries = [timing for timing in self._open_recoveries if not timing.recovery.over]
         return found
 
     def _new_results(self, now: float) -> Iterator[NodeRecovery]:
-        for opened in self._open_recoveries:
-            if not opened.steps_reported and self._steps_over(opened, now):
-                opened.steps_reported, opened.recovery = True, opened.with_steps()
-                opened.attribute_until = opened.recovery.at + (opened.recovery.total_s or 0.0) + ATTRIBUTION_WINDOW_S
-                yield opened.recovery
-            if opened.steps_reported and (cost := self._with_impact(opened, now)) is not None:
-                opened.recovery = cost
+        for timing in self._open_recoveries:
+            if not timing.steps_reported and self._step_timing_done(timing, now):
+                timing.steps_reported, timing.recovery = True, timing.with_timings()
+                timing.attribute_until = timing.recovery.at + (timing.recovery.total_s or 0.0) + ATTRIBUTION_WINDOW_S
+                yield timing.recovery
+            if timing.steps_reported and (cost := self._with_impact(timing, now)) is not None:
+                timing.recovery = cost
                 yield cost
 
-    def _steps_over(self, opened: _OpenRecovery, now: float) -> bool:
-        if opened.followed_at is not None and opened.fresh_read_at is not None:
+    def _step_timing_done(self, timing: _RecoveryMeasurement, now: float) -> bool:
+        if timing.followed_at is not None and timing.fresh_read_at is not None:
             return True
-        never_read = opened.followed_at is not None and opened.reads == 0 and now - opened.followed_at > READS_LIMIT_S
-        again = opened.recovery.node in self._active_faults
-        return never_read or again or now - opened.recovery.at > STEPS_LIMIT_S
+        unread = timing.followed_at is not None and timing.reads_seen == 0 and now - timing.followed_at > READS_LIMIT_S
+        again = timing.recovery.node in self._active_faults
+        return unread or again or now - timing.recovery.at > STEPS_LIMIT_S
 
     # -- impact on the cluster
 
-    def _with_impact(self, opened: _OpenRecovery, now: float) -> NodeRecovery | None:
+    def _with_impact(self, timing: _RecoveryMeasurement, now: float) -> NodeRecovery | None:
         """Return the recovery with its impact; None while that is unknown."""
-        found, settled = opened.recovery, now - SETTLE_S
-        if opened.next_fault_at is not None:
-            until = min(opened.next_fault_at, settled)
-        elif settled < opened.attribute_until or self._election_continues(opened, now):
+        found, settled = timing.recovery, now - SETTLE_S
+        if timing.next_fault_at is not None:
+            until = min(timing.next_fault_at, settled)
+        elif settled < timing.attribute_until or self._election_continues(timing, now):
             return None
         else:
-            until = opened.attribute_until
-        comparable, dip = self._dip(opened, until)
+            until = timing.attribute_until
+        comparable, dip = self._dip(timing, until)
         if dip is not None:
-            if opened.next_fault_at is None and until - dip.end < DIP_GRACE_S and settled - found.at < DIP_LIMIT_S:
-                opened.attribute_until += DIP_GRACE_S
+            if timing.next_fault_at is None and until - dip.end < DIP_GRACE_S and settled - found.at < DIP_LIMIT_S:
+                timing.attribute_until += DIP_GRACE_S
                 return None
             found = replace(found, dip_s=dip.end - dip.start, dip_share=dip.share, writes_missed=dip.missed)
         elif comparable:
             found = replace(found, dip_s=0.0)
-        if (election := opened.election) is not None:
+        if (election := timing.election) is not None:
             lost_s = max(0.0, election.origin + (election.lost_s or 0.0) - found.at)
             found = replace(found, election_s=lost_s, new_leader=election.new_leader)
         return replace(found, writes_failed=self._writes.evidence.failures_between(found.at, until), over=True)
 
-    def _dip(self, opened: _OpenRecovery, until: float) -> tuple[bool, Dip | None]:
+    def _dip(self, timing: _RecoveryMeasurement, until: float) -> tuple[bool, Dip | None]:
         """Return whether the throughput is comparable with that before the recovery, and the dip, if any."""
-        at, known_from, history = opened.recovery.at, opened.steady_from, self._writes.history
+        at, known_from, history = timing.recovery.at, timing.steady_from, self._writes.history
         if known_from is None or self._load_since > at:
             return False, None
         rate = rate_before(history, at, known_from)
@@ -221,14 +221,14 @@ class RecoveryTimer:
             return False, None
         return True, dip_between(history, at, until, rate, min(BASELINE_S, at - known_from))
 
-    def _election_continues(self, opened: _OpenRecovery, now: float) -> bool:
+    def _election_continues(self, timing: _RecoveryMeasurement, now: float) -> bool:
         """Return whether an election that the recovery caused is in progress or has only just ended."""
-        election = opened.election
-        if election is None or now - opened.recovery.at > STEPS_LIMIT_S:
+        election = timing.election
+        if election is None or now - timing.recovery.at > STEPS_LIMIT_S:
             return False
         if self._open_election is not None and self._open_election.origin == election.origin:
             return True
-        opened.attribute_until = max(
-            opened.attribute_until, election.origin + (election.first_write_s or 0.0) + ATTRIBUTION_WINDOW_S
+        timing.attribute_until = max(
+            timing.attribute_until, election.origin + (election.first_write_s or 0.0) + ATTRIBUTION_WINDOW_S
         )
-        return now - SETTLE_S < opened.attribute_until
+        return now - SETTLE_S < timing.attribute_until

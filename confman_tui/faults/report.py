@@ -1,4 +1,4 @@
-"""Builds a run's finding on whether its faults took effect and its nodes recovered. No I/O."""
+"""Builds the check result (`Finding`) on whether a run's faults took effect and its nodes recovered. No I/O."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ NOT_BACK = "node did not come back"
 NOT_INJECTED = "fault not injected"
 NO_LEADER = "no leader after the fault"
 Remedy = Callable[[FaultCycle], str]
-"""Returns how to bring back the node of a fault; see `FaultInjector.remedy`."""
+"""A function that returns advice on how to bring back a fault's node."""
 
 
 def faults_finding(
@@ -45,13 +45,15 @@ def faults_finding(
     ]
     came_back = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
     problems += [
-        (FindingStatus.FAILED, NOT_BACK, _relapse_text(came_back[node], remedy)) for node in down if node in came_back
+        (FindingStatus.FAILED, NOT_BACK, _down_again_text(came_back[node], remedy))
+        for node in down
+        if node in came_back
     ]
     missed = [*(no_effect_text(cycle) for cycle in cycles if cycle.effect_at is None), *skipped]
     late = [cycle for cycle in cycles if cycle.fault.at < ended < cycle.observed.at]
     missed += [f"{cycle.node} was {PAST_TENSE[cycle.fault.kind]} only after the load had ended" for cycle in late]
     problems += [(FindingStatus.INCONCLUSIVE, NOT_INJECTED, text) for text in missed]
-    problems += [(FindingStatus.WARNING, brief, text) for brief, text in _warnings(cycles, elections)]
+    problems += [(FindingStatus.WARNING, brief, text) for brief, text in _warning_labels_and_texts(cycles, elections)]
     for cycle in left:
         if not failed_to_recover(cycle):
             # Whoever pressed the key knows that the node is down.
@@ -71,7 +73,7 @@ def faults_finding(
     )
 
 
-def _warnings(cycles: Sequence[FaultCycle], elections: Sequence[Election]) -> Iterator[tuple[str, str]]:
+def _warning_labels_and_texts(cycles: Sequence[FaultCycle], elections: Sequence[Election]) -> Iterator[tuple[str, str]]:
     for election in elections:
         if text := graceful_kill_text(election):
             yield "kill was graceful", text
@@ -108,7 +110,7 @@ def left_down_text(cycle: FaultCycle, remedy: Remedy) -> str:
     return f"{cycle.node} {state}" + (f" ({advice})" if advice else "")
 
 
-def _relapse_text(cycle: FaultCycle, remedy: Remedy) -> str:
+def _down_again_text(cycle: FaultCycle, remedy: Remedy) -> str:
     advice = remedy(cycle) if cycle.fault.kind in ENDS_PROCESS else ""
     return f"{cycle.node} came back, but is down again" + (f" ({advice})" if advice else "")
 
@@ -125,7 +127,7 @@ def external_undo_text(cycle: FaultCycle) -> str:
 
 
 def graceful_kill_text(election: Election) -> str:
-    """Return the warning about a kill that let the leader hand over; empty for any other election."""
+    """Return a warning if the killed leader transferred its leadership, as in a graceful stop; otherwise empty."""
     if election.fault is None or election.fault.kind is not FaultKind.KILL or not election.transfer:
         return ""
     return (

@@ -1,4 +1,4 @@
-"""Follows a process from SIGTERM until it has exited."""
+"""Tracks a process that was sent SIGTERM until it has exited."""
 
 from __future__ import annotations
 

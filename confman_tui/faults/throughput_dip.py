@@ -1,11 +1,8 @@
-"""How long and how far the rate of acknowledged writes fell after an event. Pure.
-
-There is a dip when some second has less than 90 % of the acknowledgements expected from the rate before, and fewer than
-every second before (`recovery` uses longer windows if writes are few). The dip is the period with the most missing
-acknowledgements compared with that share (the maximum subarray, Kadane), so a pause of 300 ms is a dip of 300 ms, not
-of all the seconds that it touches. Differences that chance explains are ignored: less than three standard deviations of
-as many independent writes (Poisson).
-"""
+"""Measures how long and how far write throughput fell after an event. No I/O. There is a dip if a one-second window
+(longer at low rates) has under 90 % of the acknowledged writes that the baseline rate predicts, and fewer than every
+baseline window. The dip is the period with the largest total shortfall against that 90 % (Kadane's maximum subarray),
+so a pause of 300 ms is a dip of 300 ms, not of whole seconds. A shortfall of less than three standard deviations of a
+Poisson process is ignored as chance."""
 
 from __future__ import annotations
 
@@ -23,14 +20,14 @@ class Dip:
     start: float
     end: float
     share: float
-    """The write rate in the dip, as a share of the rate before."""
+    """The write rate during the dip, as a fraction of the baseline rate."""
     missed: float
-    """Writes missing in it compared with the rate before."""
+    """How many fewer writes were acknowledged during the dip than at the baseline rate."""
 
 
 def dip_between(history: AckHistory, since: float, until: float, rate: float, before_s: float) -> Dip | None:
     """Return the dip between two times, if any; all acknowledgements before ``until`` must be known. ``rate`` is the
-    writes per second over the ``before_s`` before ``since``."""
+    baseline: the writes per second during the ``before_s`` seconds that precede ``since``."""
     width = round(measuring_span_s(rate) * BINS_PER_SECOND)
     counts = [count for _, count in history.counts_per_bin(since, until)]
     earlier = [count for _, count in history.counts_per_bin(since - before_s, since)]
@@ -52,6 +49,7 @@ def _sliding_sums(counts: list[int], width: int) -> list[int]:
 
 
 def _largest_shortfall(counts: list[int], expected: float) -> tuple[int, int]:
+    """Return the (start, end) indexes of the slice of ``counts`` that falls furthest below ``expected`` per item."""
     best, found, missing, first = 0.0, (0, 1), 0.0, 0
     for at, count in enumerate(counts):
         if missing <= 0:

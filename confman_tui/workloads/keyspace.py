@@ -1,4 +1,4 @@
-"""The keys of a workload: their names, and how requests choose among them. Pure."""
+"""The keys of a workload: their names, and how requests choose among them. No I/O."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ from confman_tui.settings.tiers import WorkloadNamespaces
 from confman_tui.settings.workload import Distribution
 
 ZIPF_EXPONENT = 0.99
-"""YCSB's constant."""
+"""The skew of the Zipfian key distribution; the same as in YCSB."""
 _T = TypeVar("_T")
 
 
 @dataclass(frozen=True, slots=True)
 class KeySpace:
-    """The keys of one run, numbered from 0. Names are computed, so a plan stays small however many there are."""
+    """The keys of one run, numbered from 0. Names are computed from numbers, so no list of keys has to be stored."""
 
     namespaces: WorkloadNamespaces
     token: str
-    """Six hex digits in every name. They differ between runs, so a delayed write can't change a later run's keys."""
+    """Six hex digits in every key name, unique to the run, so that a delayed write can't change a later run's keys."""
     count: int
     listed: int = 0
-    """How many of the keys, the last ones, are in the namespace that the workload's ``list`` operations read."""
+    """The number of keys, the highest-numbered, that are in the namespace read by ``list`` operations."""
 
     def name(self, number: int) -> str:
         return f"item-{self.token}{number:06x}"

@@ -18,8 +18,8 @@ from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 MAX_IN_FLIGHT = 64
 HANGING_WRITE_GAP_S = 0.5
-"""The min time between a hanging write and the next write to a node with a connection limit. A write occupies its
-connection until the node finishes it, which may be long after its deadline."""
+"""The minimum time between an unanswered write and the next write to the same node, if nodes limit connections. A write
+occupies its connection until the node finishes it, which may be long after its deadline."""
 
 _log = logging.getLogger(__name__)
 
@@ -29,7 +29,7 @@ def key_prefix(run_id: str) -> str:
 
 
 def idle_key(run_id: str) -> str:
-    """Return the key that the probe overwrites while its writes are not recorded."""
+    """Return the single key that the probe overwrites while `WriteProbe.recording` is off."""
     return f"{key_prefix(run_id)}{0:06x}"
 
 
@@ -105,15 +105,16 @@ class WriteProbe:
 
     @property
     def sent(self) -> int:
+        """The number of probe writes started so far."""
         return self._sent
 
     @property
     def probe_s(self) -> float:
-        """The longest time without a started write; 0 if the probe is off."""
+        """The idle time in seconds after which the probe sends a write; 0 if the probe is off."""
         return self._probe_s
 
     def set_interval(self, probe_s: float) -> None:
-        """Set the longest time without a started write; 0: never write."""
+        """Set `probe_s`, the idle time in seconds after which the probe sends a write; 0 turns the probe off."""
         if probe_s != self._probe_s:
             self._probe_s = probe_s
             self._interval_changed.set()

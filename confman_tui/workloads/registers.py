@@ -1,5 +1,4 @@
-"""Writes and reads registers (keys that are overwritten with increasing numbers) during a run, so that stale reads can
-be detected."""
+"""Writes increasing numbers to a few keys (registers) during a run, and reads them back to detect stale reads."""
 
 from __future__ import annotations
 
@@ -54,8 +53,7 @@ class RegisterWorkload:
         pace: RegisterPace,
         clock: Clock,
     ) -> None:
-        """``writers_nodes`` returns at least one node to write to, the best first; ``report`` gets each finished
-        operation."""
+        """``writers_nodes`` returns at least one node, the preferred first; ``report`` receives finished operations."""
         self._client = client
         self._nodes = tuple(nodes)
         self._write_targets = writers_nodes
@@ -80,8 +78,8 @@ class RegisterWorkload:
 
     def start(self) -> None:
         loop = asyncio.get_running_loop()
-        self._tasks = [loop.create_task(self._write_and_read(), name="register-writer")]
-        self._tasks += [loop.create_task(self._read_from(node), name=f"register-reader {node}") for node in self._nodes]
+        self._tasks = [loop.create_task(self._write_and_read_back_loop(), name="register-writer")]
+        self._tasks += [loop.create_task(self._read_loop(node), name=f"register-reader {node}") for node in self._nodes]
 
     async def stop(self) -> None:
         """Cancel the operations in flight. A cancelled write is reported as indeterminate."""
@@ -90,17 +88,17 @@ class RegisterWorkload:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
 
-    async def _sleep_until_due(self, per_s: float, due: float) -> float:
-        """Sleep until ``due`` or a change of pace, and return when the next operation is due."""
+    async def _sleep_until_due(self, rate_per_s: float, due_at: float) -> float:
+        """Sleep until the time ``due_at`` or until the rate changes, and return the time of the next operation."""
         loop = asyncio.get_running_loop()
         pace_changed = self._pace_changed
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout_at(due):
+            async with asyncio.timeout_at(due_at):
                 await pace_changed.wait()
-        interval = 1 / (per_s * (self._pace.alert_times if self._fast else 1.0))
-        return max(due, loop.time()) + interval if not pace_changed.is_set() else loop.time() + interval
+        interval = 1 / (rate_per_s * (self._pace.alert_times if self._fast else 1.0))
+        return max(due_at, loop.time()) + interval if not pace_changed.is_set() else loop.time() + interval
 
-    async def _write_and_read(self) -> None:
+    async def _write_and_read_back_loop(self) -> None:
         due = asyncio.get_running_loop().time()
         turn, keys, value = cycle(self._nodes), cycle(self.keys), 0
         while True:
@@ -125,14 +123,14 @@ class RegisterWorkload:
                 )
         return outcome
 
-    async def _read_from(self, node: str) -> None:
+    async def _read_loop(self, node: str) -> None:
         due = asyncio.get_running_loop().time()
         keys = cycle(self.keys)
         while True:
             due = await self._sleep_until_due(self._pace.reads_per_s, due)
             await self._read(next(keys), READER, node)
 
-    async def _read(self, key: str, client: int, node: str) -> None:
+    async def _read(self, key: str, client_id: int, node: str) -> None:
         start = self._clock()
         value, outcome = NO_VALUE, WriteOutcome.ACKNOWLEDGED
         try:
@@ -146,4 +144,4 @@ class RegisterWorkload:
             if entry is not None:
                 value = parse_register_value(self._run_id, entry.value) or GARBAGE
         kind, end = Kind.REGISTER_READ, self._clock()
-        self._report(Operation(kind, REGISTER_NAMESPACE, key, value, start, end, node, outcome, client=client))
+        self._report(Operation(kind, REGISTER_NAMESPACE, key, value, start, end, node, outcome, client=client_id))

@@ -23,7 +23,7 @@ def check_workload(
             raise UsageError(
                 f"{name} needs {kind}, but {system.facts.title}'s API has no such operation; it has {offered}"
             )
-    if problem := _value_problem(workload, system, payload_bytes, payload_kind):
+    if problem := _why_values_unsupported(workload, system, payload_bytes, payload_kind):
         raise UsageError(f"{name}: {problem}")
 
 
@@ -38,7 +38,7 @@ def unsupported_scenarios(system: System) -> tuple[str, ...]:
     )
 
 
-def _value_problem(workload: Workload, system: System, payload_bytes: int, payload_kind: PayloadKind) -> str:
+def _why_values_unsupported(workload: Workload, system: System, payload_bytes: int, payload_kind: PayloadKind) -> str:
     sizes, facts = workload.sizes(payload_bytes), system.facts
     if workload.value_sizes and max(sizes) > facts.largest_value and not isinstance(system, LimitsValues):
         return (

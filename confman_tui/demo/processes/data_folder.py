@@ -19,14 +19,14 @@ from confman_tui.core.processes import exists
 from confman_tui.demo.storage import disk, upgrade
 from confman_tui.demo.storage.disk import DamagedError
 
-_PREFIX = "confman-demo-"
-_OWNER_PID = re.compile(rf"{_PREFIX}(\d+)-")
-_LAYOUT_FILE = "cluster.json"
+_TEMP_FOLDER_PREFIX = "confman-demo-"
+_OWNER_PID_PATTERN = re.compile(rf"{_TEMP_FOLDER_PREFIX}(\d+)-")
+_CLUSTER_INFO_FILE = "cluster.json"
 _FOLDER_FORMAT_VERSION = 2
-_MAX_LAYOUT_BYTES = 64 * 1024
+_MAX_CLUSTER_INFO_BYTES = 64 * 1024
 
 
-class _Layout(msgspec.Struct):
+class _ClusterInfo(msgspec.Struct):
     format: int
     nodes: int
     system: str = "confman"
@@ -42,7 +42,6 @@ class DataFolder:
         self._lock = lock
         self._remover: ChildProcess | None = None
         self.nodes = [path / f"node-{number}" for number in range(1, nodes + 1)]
-        """The subfolder of each node."""
 
     @classmethod
     def temporary(cls, nodes: int, system: str = "confman") -> DataFolder:
@@ -50,7 +49,7 @@ class DataFolder:
         the folders that killed programs left behind. Raises UsageError."""
         remove_abandoned_folders()
         try:
-            path = Path(tempfile.mkdtemp(prefix=f"{_PREFIX}{os.getpid()}-"))
+            path = Path(tempfile.mkdtemp(prefix=f"{_TEMP_FOLDER_PREFIX}{os.getpid()}-"))
             folder = cls._open(path, nodes, system, temporary=True)
         except OSError as error:
             raise UsageError(
@@ -89,7 +88,7 @@ class DataFolder:
             os.ftruncate(lock, 0)
             os.pwrite(lock, str(os.getpid()).encode(), 0)
             folder = cls(path, nodes, temporary=temporary, lock=lock)
-            _check_layout(path, folder.nodes, system)
+            _check_or_create_cluster_info(path, folder.nodes, system)
             for node in folder.nodes:
                 node.mkdir(mode=0o700, exist_ok=True)
         except BaseException:
@@ -115,7 +114,7 @@ class DataFolder:
 
 def _check_no_other_files(path: Path) -> None:
     others = sorted(entry.name for entry in path.iterdir() if entry.name != "lock")
-    if others and _LAYOUT_FILE not in others:
+    if others and _CLUSTER_INFO_FILE not in others:
         raise UsageError(
             f"--demo-data {path} holds other files ({others[0]}) and no demo cluster; name an empty or new folder."
         )
@@ -128,13 +127,13 @@ def _open_lock(path: Path) -> int:
         raise UsageError(f"--demo-data {path} can't be used: {error}; name another folder.") from None
 
 
-def _check_layout(path: Path, nodes: Sequence[Path], system: str) -> None:
-    layout = path / _LAYOUT_FILE
+def _check_or_create_cluster_info(path: Path, nodes: Sequence[Path], system: str) -> None:
+    layout = path / _CLUSTER_INFO_FILE
     if not layout.exists() and not layout.is_symlink():
-        _write_layout(layout, _Layout(_FOLDER_FORMAT_VERSION, len(nodes), system))
+        _write_cluster_info(layout, _ClusterInfo(_FOLDER_FORMAT_VERSION, len(nodes), system))
         return
     try:
-        found = msgspec.json.decode(disk.read_regular_file(layout, _MAX_LAYOUT_BYTES), type=_Layout)
+        found = msgspec.json.decode(disk.read_regular_file(layout, _MAX_CLUSTER_INFO_BYTES), type=_ClusterInfo)
     except (msgspec.DecodeError, RecursionError, UnicodeDecodeError, DamagedError) as error:
         raise UsageError(f"--demo-data {path} has an unreadable cluster.json ({error}); name another folder.") from None
     if found.format > _FOLDER_FORMAT_VERSION:
@@ -153,12 +152,12 @@ def _check_layout(path: Path, nodes: Sequence[Path], system: str) -> None:
             f"use --demo-nodes {found.nodes} or name another folder."
         )
     if found.format < _FOLDER_FORMAT_VERSION:
-        _upgrade(path, nodes)
+        _upgrade_format(path, nodes)
     upgrade.finish(nodes)
 
 
-def _write_layout(layout: Path, content: _Layout, *, fsync: bool = False) -> None:
-    fresh = layout.with_suffix(".new")
+def _write_cluster_info(path: Path, content: _ClusterInfo, *, fsync: bool = False) -> None:
+    fresh = path.with_suffix(".new")
     fd = disk.create(fresh)
     try:
         disk.write_all(fd, msgspec.json.encode(content))
@@ -166,15 +165,15 @@ def _write_layout(layout: Path, content: _Layout, *, fsync: bool = False) -> Non
             disk.sync_file(fd)
     finally:
         os.close(fd)
-    fresh.replace(layout)
+    fresh.replace(path)
     if fsync:
-        disk.sync_folder(layout.parent)
+        disk.sync_folder(path.parent)
 
 
-def _upgrade(path: Path, nodes: Sequence[Path]) -> None:
+def _upgrade_format(path: Path, nodes: Sequence[Path]) -> None:
     try:
         upgrade.prepare(nodes)
-        _write_layout(path / _LAYOUT_FILE, _Layout(_FOLDER_FORMAT_VERSION, len(nodes)), fsync=True)
+        _write_cluster_info(path / _CLUSTER_INFO_FILE, _ClusterInfo(_FOLDER_FORMAT_VERSION, len(nodes)), fsync=True)
     except DamagedError as error:
         raise UsageError(
             f"--demo-data {path} was made by an earlier version, and can't be upgraded: {error}. Nothing was changed; "
@@ -189,8 +188,8 @@ def _upgrade(path: Path, nodes: Sequence[Path]) -> None:
 
 def remove_abandoned_folders() -> None:
     """Remove the temporary folders of programs that were killed together with their remover process."""
-    for path in Path(tempfile.gettempdir()).glob(f"{_PREFIX}*"):
-        owner = _OWNER_PID.match(path.name)
+    for path in Path(tempfile.gettempdir()).glob(f"{_TEMP_FOLDER_PREFIX}*"):
+        owner = _OWNER_PID_PATTERN.match(path.name)
         if owner is not None and not exists(int(owner[1])):
             with contextlib.suppress(OSError):
                 remove_unused(path)

@@ -100,8 +100,7 @@ class EtcdCluster(ProcessCluster):
         }
 
     def stop(self, timeout_s: float = 0.0) -> None:
-        """Kill the nodes, because in a graceful shutdown the last ones would wait for peers that are gone. Acknowledged
-        writes are already on disk."""
+        """Kill the nodes: in a graceful shutdown the last would wait for their peers. Acknowledged writes are safe."""
         with self._lock:
             for node in self._nodes.values():
                 if node.process is not None:
@@ -123,7 +122,7 @@ class EtcdCluster(ProcessCluster):
     # -- faults of Raft links (NodeControl)
 
     def isolate(self, node: str) -> None:
-        """Buffer all bytes between the node and its peers until `heal`; the node still serves clients."""
+        """Hold back all traffic between the node and its peers until `heal`; the node still serves clients."""
         with self._lock:
             self._links_for_fault(node).cut(self._find(node).name, (other.name for other in self._nodes.values()))
             self._find(node).isolated = True

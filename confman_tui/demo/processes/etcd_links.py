@@ -22,7 +22,7 @@ _RELAY_TIMEOUT_S = 20.0
 
 
 class EtcdLinks:
-    """The links of one started cluster. A fault belongs to one member, and ends when that member is healed."""
+    """The Raft links of a running etcd cluster. Healing a member ends the faults that were injected on it."""
 
     def __init__(self, folder: Path, members: Sequence[str], rtt_s: float) -> None:
         self._folder = folder

@@ -21,7 +21,7 @@ _LOG_TAIL_BYTES = 64 * 1024
 
 
 def exit_reason(folder: Path, code: int) -> str:
-    """Return the signal that killed the node, or the last line of its log with its exit code."""
+    """Describe a node's exit: the signal that killed it, or its last log line with its exit code."""
     if code < 0:
         return f"killed by {signal.Signals(-code).name}"
     try:

@@ -46,7 +46,7 @@ class NodeProcess:
     impaired: bool = False
     """Whether the node's Raft links are delayed, lossy or partly cut."""
     killed: bool = False
-    """Killed or stopped by this program."""
+    """Whether this program killed or stopped the process."""
     end_reported: bool = False
 
     @property
@@ -60,10 +60,8 @@ class NodeProcess:
 
 
 class ProcessCluster:
-    """The base of both demo clusters: the part of `DemoControl` that starts, stops and signals processes.
-
-    Subclasses implement `_launch`. All methods are thread-safe. Nodes always end with this process, even after SIGKILL.
-    """
+    """The base of both demo clusters: the part of `DemoControl` that starts, stops and signals processes. Subclasses
+    implement `_launch`. All methods are thread-safe. Nodes always end with this process, even after SIGKILL."""
 
     system: System = CONFMAN
     fsync: bool
@@ -90,10 +88,8 @@ class ProcessCluster:
         self._nodes: dict[str, NodeProcess] = {}
 
     def _launch(self, node: NodeProcess, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
-        """Start the node's process, with its output on the descriptor ``log``. Raises OSError.
-
-        ``first`` says whether the whole cluster is starting.
-        """
+        """Start the node's process, with its output on the descriptor ``log``. ``first`` is True when the whole cluster
+        is starting, and False for a restart. Raises OSError."""
         raise NotImplementedError
 
     # -- lifecycle
@@ -167,7 +163,7 @@ class ProcessCluster:
             time.sleep(0.02)
 
     def _poll_status(self, url: str) -> tuple[bool, bool]:
-        """Return whether a node is ready, and whether it leads."""
+        """Return (is ready, is leader) for the node at ``url``."""
         request = self.system.status_request
         connection = http.client.HTTPConnection(urlsplit(url).netloc, timeout=0.5)
         try:
@@ -202,8 +198,7 @@ class ProcessCluster:
             return tuple(node.url for node in self._nodes.values() if node.exit_code is not None)
 
     def take_ended(self) -> tuple[EndedNode, ...]:
-        """Return the nodes that exited unexpectedly since the last call. Returns an empty tuple, without waiting, while
-        another thread is operating on the nodes."""
+        """Return the nodes that exited unexpectedly since the last call; none while another thread holds the lock."""
         if not self._lock.acquire(blocking=False):
             return ()
         try:
@@ -296,6 +291,7 @@ class ProcessCluster:
                 raise FaultRefusedError(str(error)) from None
 
     def describe(self, node: str, kind: str = "", peer: str = "") -> str:
+        """Return the pid, active faults and command line of the node's process, for the confirmation of a fault."""
         with self._lock:
             found = self._find(node)
             if found.process is None or found.pid is None:

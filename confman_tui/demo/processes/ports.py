@@ -1,4 +1,4 @@
-"""Chooses the nodes' HTTP ports: the default ones, those that the user named, or free ones."""
+"""Chooses the demo nodes' HTTP ports: the defaults, the user's choice, or free ports."""
 
 from __future__ import annotations
 
@@ -41,8 +41,7 @@ def choose_ports(nodes: int, ports: Sequence[int] | Literal["auto"] | None) -> t
 
 
 def _free_ports(count: int) -> tuple[int, ...]:
-    """Return free ports below the kernel's ephemeral range. Within that range, an outgoing connection could take a
-    killed node's port."""
+    """Return free ports below the ephemeral range, in which an outgoing connection could take a killed node's port."""
     low = 32768
     with contextlib.suppress(OSError, ValueError):
         low = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])

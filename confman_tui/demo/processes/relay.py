@@ -96,7 +96,7 @@ class _Side(asyncio.Protocol):
         self.other.forward()
 
     def forward(self) -> None:
-        """Pass on the chunks that are due, and wait for the next."""
+        """Send the buffered chunks whose delay has passed to the other member, and set a timer for the next chunk."""
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
@@ -132,7 +132,6 @@ class Relay:
     def __init__(self, network: Network) -> None:
         self.network = network
         self.ends: set[_Side] = set()
-        """Both sides of every relayed connection that is open."""
         self._servers: list[asyncio.Server] = []
         """Kept only as references, because uvloop closes a Unix server that nothing refers to."""
         self._connect_tasks: set[asyncio.Task[None]] = set()
@@ -156,11 +155,11 @@ class Relay:
         task.add_done_callback(self._connect_tasks.discard)
         return near
 
-    async def _dial(self, far: _Side, path: str) -> None:
+    async def _dial(self, callee_side: _Side, path: str) -> None:
         try:
-            await asyncio.get_running_loop().create_unix_connection(lambda: far, path)
+            await asyncio.get_running_loop().create_unix_connection(lambda: callee_side, path)
         except OSError:
-            far.close()
+            callee_side.close()
 
 
 async def _serve(network: Network) -> None:

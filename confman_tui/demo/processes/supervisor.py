@@ -15,6 +15,7 @@ from confman_tui.demo.processes.node_processes import NodeProcess, ProcessCluste
 from confman_tui.faults.control import FaultRefusedError
 
 COMPACT_AFTER = 10_000
+"""The default number of log entries after which a node writes a snapshot and compacts its log."""
 
 
 class DemoCluster(ProcessCluster):
@@ -56,30 +57,31 @@ class DemoCluster(ProcessCluster):
     # -- faults of Raft links (NodeControl)
 
     def isolate(self, node: str) -> None:
-        self._command(node, Isolate())
+        self._send_command(node, Isolate())
 
     def partition(self, node: str, peer: str) -> None:
         with self._lock:
-            self._command(node, Partition(self._find(peer).name))
+            self._send_command(node, Partition(self._find(peer).name))
 
     def mute(self, node: str) -> None:
         """Drop all Raft messages from the node, which still receives messages."""
-        self._command(node, Impair(mute=True))
+        self._send_command(node, Impair(mute=True))
 
     def deafen(self, node: str) -> None:
         """Drop all Raft messages to the node, which still sends messages."""
-        self._command(node, Impair(deaf=True))
+        self._send_command(node, Impair(deaf=True))
 
     def slow(self, node: str, seconds: float) -> None:
-        self._command(node, Impair(delay_s=seconds))
+        self._send_command(node, Impair(delay_s=seconds))
 
     def lose(self, node: str, share: float) -> None:
-        self._command(node, Impair(loss=share))
+        """Drop this fraction (0 to 1) of the Raft messages to the node, at random."""
+        self._send_command(node, Impair(loss=share))
 
     def heal(self, node: str) -> None:
-        self._command(node, Heal())
+        self._send_command(node, Heal())
 
-    def _command(self, node: str, command: NodeCommand) -> None:
+    def _send_command(self, node: str, command: NodeCommand) -> None:
         if len(self._ports) == 1 and not isinstance(command, Heal):
             raise FaultRefusedError(f"{node} is the only node: there is nothing to isolate it from.")
         with self._lock:

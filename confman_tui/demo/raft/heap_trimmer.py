@@ -32,7 +32,7 @@ class HeapTrimmer:
         self._next_trim_at = float("-inf")
 
     def tick(self, data_bytes: int, now: float) -> None:
-        """Trim if due. ``data_bytes`` counts values and journal; ``now`` is in seconds of any steady clock."""
+        """Trim the heap if needed. ``data_bytes`` is the size of values and journal; ``now`` is monotonic seconds."""
         self._changed_bytes += abs(data_bytes - self._data_bytes)
         self._data_bytes = data_bytes
         if self._changed_bytes >= TRIM_AFTER_BYTES and now >= self._next_trim_at:

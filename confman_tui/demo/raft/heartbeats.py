@@ -21,17 +21,17 @@ ROUND_FIELD: Final = "heartbeat_round"
 
 @dataclass(slots=True)
 class _Round:
-    began: float
+    started_at: float
     sent_at: dict[str, float] = field(default_factory=dict)
-    responses: int = 0
+    response_count: int = 0
 
 
 class HeartbeatRounds:
     """Times heartbeat rounds: from the leader's messages to all nodes until a majority has responded."""
 
-    def __init__(self, metrics: RaftMetrics, nodes: int) -> None:
+    def __init__(self, metrics: RaftMetrics, node_count: int) -> None:
         self._metrics = metrics
-        self._responses_for_quorum = nodes // 2
+        self._responses_for_quorum = node_count // 2
         self._current_round_number = 0
         self._rounds: dict[int, _Round] = {}
 
@@ -52,6 +52,6 @@ class HeartbeatRounds:
             return
         now = clock()
         self._metrics.record_response_time(names.APPEND, node.id, now - heartbeat_round.sent_at[node.id])
-        heartbeat_round.responses += 1
-        if heartbeat_round.responses == self._responses_for_quorum:
-            self._metrics.record_heartbeat_round(now - heartbeat_round.began)
+        heartbeat_round.response_count += 1
+        if heartbeat_round.response_count == self._responses_for_quorum:
+            self._metrics.record_heartbeat_round(now - heartbeat_round.started_at)

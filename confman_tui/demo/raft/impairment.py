@@ -24,7 +24,7 @@ class Impairment:
     """Delays and drops the messages on one node's links. Used only on the links' event loop."""
 
     def __init__(self, one_way_s: float = 0.0) -> None:
-        """``one_way_s`` is the base delay of all messages, which `heal` does not remove."""
+        """``one_way_s`` is the simulated network latency of all messages, which `heal` does not remove."""
         self._one_way_s = one_way_s
         self._drops_outgoing = False
         self._drops_incoming = False
@@ -46,7 +46,7 @@ class Impairment:
         self._delayed = deque((due - self._delay_s, send, message) for due, send, message in self._delayed)
         self._delay_s = self._loss_probability = 0.0
         if self._delayed:
-            self._send_due()
+            self._send_due_messages()
 
     def close(self) -> None:
         self._delayed.clear()
@@ -54,7 +54,7 @@ class Impairment:
 
     @property
     def full(self) -> bool:
-        """Whether entries should be dropped because too many messages are delayed."""
+        """Whether so many messages are delayed that messages with log entries should be dropped."""
         return len(self._delayed) >= MAX_DELAYED_MESSAGES
 
     def send(self, send: Send, message: Message) -> None:
@@ -68,13 +68,13 @@ class Impairment:
         due = max(loop.time() + self._one_way_s + self._delay_s, self._delayed[-1][0] if self._delayed else 0.0)
         self._delayed.append((due, send, message))
         if self._timer is None:
-            self._timer = loop.call_at(due, self._send_due)
+            self._timer = loop.call_at(due, self._send_due_messages)
 
-    def _send_due(self) -> None:
+    def _send_due_messages(self) -> None:
         loop = asyncio.get_running_loop()
         self._flush(loop.time() + 0.0005)  # timers have a resolution of milliseconds
         if self._delayed:
-            self._timer = loop.call_at(self._delayed[0][0], self._send_due)
+            self._timer = loop.call_at(self._delayed[0][0], self._send_due_messages)
 
     def _flush(self, until: float) -> None:
         if self._timer is not None:

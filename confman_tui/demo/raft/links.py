@@ -173,22 +173,22 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
                 continue
 
     async def _serve_link(
-        self, name: str, node: Node, frames: _FramedConnection, welcomed: asyncio.Event, lost: asyncio.Event
+        self, name: str, node: Node, connection: _FramedConnection, handshake_done: asyncio.Event, lost: asyncio.Event
     ) -> None:
         assert self._loop is not None
-        waiting = [self._loop.create_task(welcomed.wait()), self._loop.create_task(lost.wait())]
+        waiting = [self._loop.create_task(handshake_done.wait()), self._loop.create_task(lost.wait())]
         try:
             await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
-            if welcomed.is_set() and not lost.is_set() and name not in self._blocked_peers:
-                self._outgoing[name] = frames
+            if handshake_done.is_set() and not lost.is_set() and name not in self._blocked_peers:
+                self._outgoing[name] = connection
                 self._last_message_at[name] = self._loop.time()
                 self._set_connected(name, True)
                 await lost.wait()
         finally:
             for task in waiting:
                 task.cancel()
-            frames.abort()
-            if self._outgoing.get(name) is frames:
+            connection.abort()
+            if self._outgoing.get(name) is connection:
                 del self._outgoing[name]
                 self.on_link_lost(node)
                 self._set_connected(name, False)
@@ -196,14 +196,14 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
     # -- incoming
 
     def _accept(self) -> _FramedConnection:
-        link = _FramedConnection(self._received, self._incoming_lost)
+        link = _FramedConnection(self._on_received, self._on_incoming_link_lost)
         self._incoming.add(link)
         return link
 
-    def _incoming_lost(self, link: _FramedConnection) -> None:
+    def _on_incoming_link_lost(self, link: _FramedConnection) -> None:
         self._incoming.discard(link)
 
-    def _received(self, link: _FramedConnection, message: Any) -> None:
+    def _on_received(self, link: _FramedConnection, message: Any) -> None:
         if link.peer is None:
             link.peer = self.peers.get(message) if isinstance(message, str) else None
             if link.peer is None or link.peer.id in self._blocked_peers:

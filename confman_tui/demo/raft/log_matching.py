@@ -43,7 +43,7 @@ class MatchResult(NamedTuple):
 
 
 def without_known_entries(log: Log, message: Message) -> MatchResult:
-    """Strip the entries that the log already has from an `append_entries`, whose term must not be stale."""
+    """Strip the entries that the log already has from an `append_entries` message, whose term must not be stale."""
     entries: list[tuple[bytes, int, int]] = list(message.get("entries", ()))
     previous: int = message["prevLogIdx"]
     first, last = log[0][1], log[-1][1]
@@ -70,12 +70,16 @@ def as_heartbeat(message: Message, commit_index: int = 0) -> Message:
 
 
 def _with_entries_after(
-    message: Message, log: Log, first: int, previous: int, entries: list[tuple[bytes, int, int]]
+    message: Message, log: Log, first_index: int, prev_index: int, entries: list[tuple[bytes, int, int]]
 ) -> Message:
-    return {**message, "prevLogIdx": previous, "prevLogTerm": log[previous - first][2], "entries": entries}
+    return {
+        **message,
+        "prevLogIdx": prev_index,
+        "prevLogTerm": log[prev_index - first_index][2],
+        "entries": entries,
+    }
 
 
 def next_index_response(index: int) -> Message:
-    """Return a follower's response that its log matches the leader's before ``index``, and that it needs this entry
-    next."""
+    """Return a follower's response that its log matches before ``index``, which is the next entry it needs."""
     return {"type": "next_node_idx", "next_node_idx": index, "reset": False, "success": True}

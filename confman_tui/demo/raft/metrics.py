@@ -38,7 +38,7 @@ class _Histogram:
         self.counts[bisect_left(names.BUCKETS_MS, number)] += 1
         self.total += number
 
-    def lines(self, name: str, labels: str) -> Iterator[str]:
+    def prometheus_lines(self, name: str, labels: str) -> Iterator[str]:
         for bound, count in zip((*names.BUCKETS_MS, "+Inf"), accumulate(self.counts), strict=True):
             yield f'{name}_bucket{{{labels},le="{bound}"}} {count}'
         yield f"{name}_sum{{{labels}}} {self.total!r}"
@@ -61,7 +61,7 @@ class RaftMetrics:
         self._histograms[names.HEARTBEATS].add(seconds * 1000)
 
     def record_response_time(self, message: str, node: str, seconds: float) -> None:
-        """Record how long a peer, given by its Raft name, took to respond to this kind of message."""
+        """Record the time that the peer with the Raft name ``node`` took to respond to an RPC of type ``message``."""
         self._responses[message, node].add(seconds * 1000)
 
     def record_fsync(self, seconds: float) -> None:
@@ -81,7 +81,7 @@ class RaftMetrics:
         ]
         for family, histogram in sorted(self._histograms.items()):
             lines += _metric_family_lines(
-                family, "histogram", histogram.lines(family, raft if family == names.HEARTBEATS else log)
+                family, "histogram", histogram.prometheus_lines(family, raft if family == names.HEARTBEATS else log)
             )
         if commits:
             lines += _metric_family_lines(names.COMMITS, "counter", [f"{names.COMMITS}{{{log}}} {commits}"])
@@ -94,7 +94,7 @@ class RaftMetrics:
     def _response_lines(self, addresses: Mapping[str, str]) -> Iterator[str]:
         for (message, node), histogram in self._responses.items():
             labels = f'otel_scope_name="{_CLIENT_SCOPE}",{names.PEER}="{addresses[node]}/",{names.MESSAGE}="{message}"'
-            yield from histogram.lines(names.RESPONSES, labels)
+            yield from histogram.prometheus_lines(names.RESPONSES, labels)
 
 
 def _metric_family_lines(name: str, kind: str, lines: Iterable[str]) -> list[str]:

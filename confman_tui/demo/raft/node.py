@@ -45,10 +45,9 @@ BATCH_BYTES = 4 * 1024 * 1024
 the size of the largest log entry, because PySyncObj would split a larger entry into parts and mark the last part
 wrongly."""
 COMPACT_AT_JOURNAL_BYTES = 64 * 1024 * 1024
-"""The journal is held in memory, so it is compacted once it exceeds both this size and half the total size of the
-stored values."""
+"""The journal is held in memory, so it is compacted once it exceeds both this size and half the size of all values."""
 STALL_THRESHOLD_S = 0.5
-"""A node that didn't run for this long was paused or had no CPU, so its timers say nothing about the others."""
+"""After this long without a tick the node itself was stalled, so its timeouts say nothing about its peers."""
 
 
 class RaftNode:
@@ -110,7 +109,7 @@ class RaftNode:
             transport=self._links,
         )
         self._internals = SyncObjInternals(self._core)
-        journal.on_largest_command = self._fit_batch_size
+        journal.on_largest_command = self._raise_batch_size_limit
         self._replicator = Replicator(self._core, self._internals, self._links)
         self._pre_vote = PreVote(self._internals, self._links, settings.election_timeout_s, settings.rtt_ms / 1000)
         self._pre_vote.on_response_time = partial(metrics.record_response_time, names.PRE_VOTE)
@@ -171,7 +170,7 @@ class RaftNode:
 
     @property
     def leads(self) -> bool:
-        """Whether this node is the leader of its term, even if it does not serve yet."""
+        """Whether this node is the leader of its term, even if it does not accept writes yet."""
         return self._internals.is_leader
 
     @property
@@ -249,7 +248,7 @@ class RaftNode:
                 # Only the file on this node's disk was damaged, not the store.
                 self._core.forceLogCompaction()
             case "next_node_idx":
-                self._on_next_index(node, message)
+                self._on_append_response(node, message)
             case _:
                 self._links.deliver(node, message)
 
@@ -277,7 +276,7 @@ class RaftNode:
             return {**message, "term": self._core.raftCurrentTerm, ROUND_FIELD: echoed}
         return message
 
-    def _on_next_index(self, node: Node, message: Message) -> None:
+    def _on_append_response(self, node: Node, message: Message) -> None:
         # A response to entries of an earlier term must not count; PySyncObj's own responses carry no term.
         if message["term"] != self._core.raftCurrentTerm or not self._internals.is_leader:
             return
@@ -353,8 +352,8 @@ class RaftNode:
             return 0
         return max(self._settings.compact_after, len(self._store))
 
-    def _fit_batch_size(self, largest: int) -> None:
-        self._core.conf.appendEntriesBatchSizeBytes = max(BATCH_BYTES, largest + 1)
+    def _raise_batch_size_limit(self, largest_entry_bytes: int) -> None:
+        self._core.conf.appendEntriesBatchSizeBytes = max(BATCH_BYTES, largest_entry_bytes + 1)
 
     def _start_first_election(self, now: float) -> None:
         if self._core.raftCurrentTerm or self._internals.leader is not None:

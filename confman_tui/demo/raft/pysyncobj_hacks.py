@@ -28,7 +28,7 @@ from confman_tui.systems import confman_metrics as names
 socket.inet_ntop = _socket.inet_ntop
 
 CHECKED_VERSION = "0.3.17"
-"""The version these names and the rules in `log_matching` were read from."""
+"""The PySyncObj version that this module and `log_matching` were written for."""
 
 TRANSITIONS: Final = {0: names.TO_FOLLOWER, 1: names.TO_CANDIDATE, 2: names.TO_LEADER}
 """The transition metric for each of PySyncObj's state numbers."""
@@ -41,23 +41,23 @@ def install_storage(journal: NodeJournal, snapshots: Snapshots) -> None:
     """Make this process's next `SyncObj` use this journal, these snapshots, and `log_entries` instead of pickle."""
     for name in ("createJournal", "Serializer", "pickle", "_COMMAND_TYPE"):
         if not hasattr(pysyncobj.syncobj, name):
-            raise RuntimeError(_missing_name_text(name))
+            raise RuntimeError(_missing_private_name_error(name))
     kinds = pysyncobj.syncobj._COMMAND_TYPE
     if (kinds.REGULAR, kinds.NO_OP) != (log_entries.REGULAR, log_entries.NO_OP):
-        raise RuntimeError(_missing_name_text("command type of these numbers"))
+        raise RuntimeError(_missing_private_name_error("command type of these numbers"))
     pysyncobj.syncobj.pickle = log_entries
     pysyncobj.syncobj.createJournal = lambda _file: journal
     pysyncobj.syncobj.Serializer = lambda *_settings: snapshots
 
 
-def _missing_name_text(name: str) -> str:
+def _missing_private_name_error(name: str) -> str:
     return f"PySyncObj {VERSION} has no {name}; the demo cluster was written against {CHECKED_VERSION}"
 
 
 class SyncObjInternals:
     """Reads and sets the private state of a `SyncObj`."""
 
-    _NAMES = (
+    _PRIVATE_NAMES = (
         "raftLog",
         "raftElectionDeadline",
         "raftNextIndex",
@@ -70,9 +70,9 @@ class SyncObjInternals:
     )
 
     def __init__(self, core: SyncObj) -> None:
-        for name in (*(f"_SyncObj__{name}" for name in self._NAMES), "_isLeader", "_getLeader"):
+        for name in (*(f"_SyncObj__{name}" for name in self._PRIVATE_NAMES), "_isLeader", "_getLeader"):
             if not hasattr(core, name):
-                raise RuntimeError(_missing_name_text(name.removeprefix("_SyncObj__")))
+                raise RuntimeError(_missing_private_name_error(name.removeprefix("_SyncObj__")))
         self._core: Any = core
 
     @property
@@ -102,13 +102,13 @@ class SyncObjInternals:
 
     @property
     def next_index(self) -> dict[Node, int]:
-        """Leader: the next entry to send to each node."""
+        """On a leader, the index of the next log entry to send to each peer."""
         index: dict[Node, int] = self._core._SyncObj__raftNextIndex
         return index
 
     @property
     def last_response(self) -> dict[Node, float]:
-        """Leader: when each node last responded, on `clock`."""
+        """On a leader, the `clock` time of each peer's last response."""
         times: dict[Node, float] = self._core._SyncObj__lastResponseTime
         return times
 
@@ -120,7 +120,7 @@ class SyncObjInternals:
 
     @property
     def next_heartbeat(self) -> float:
-        """Leader: when the next heartbeat is due, on `clock`."""
+        """On a leader, the `clock` time of the next heartbeat."""
         at: float = self._core._SyncObj__newAppendEntriesTime
         return at
 
@@ -128,8 +128,7 @@ class SyncObjInternals:
         self._core._SyncObj__sendAppendEntries()
 
     def tick(self, *, may_start_election: bool) -> None:
-        """Run one PySyncObj tick. Unless ``may_start_election`` is set, no election starts, even if the election
-        deadline has passed since the caller checked it."""
+        """Run one PySyncObj tick. Without ``may_start_election``, no election starts, even past the deadline."""
         deadline = self.election_deadline
         if not may_start_election:
             self.election_deadline = float("inf")

@@ -18,7 +18,7 @@ from confman_tui.demo.raft.log_matching import Message
 RPC_TIMEOUT_S = 1.5
 """How long a read waits for the leader's response, and a write for a majority; as in Confman."""
 
-_Read = asyncio.Future[None]
+_PendingRead = asyncio.Future[None]
 
 
 class RaftView(Protocol):
@@ -26,7 +26,7 @@ class RaftView(Protocol):
 
     @property
     def leads(self) -> bool:
-        """Whether this node is the leader of its term, even if it does not serve yet."""
+        """Whether this node is the leader of its term, even if it does not accept writes yet."""
 
     @property
     def has_leader_lease(self) -> bool:
@@ -51,18 +51,18 @@ class ReadBarrier:
         self._name = name
         self._raft = raft
         self._links = links
-        self._batch: _Read | None = None
+        self._batch: _PendingRead | None = None
         """Shared by the reads of one event-loop iteration, which send the leader a single request."""
-        self._awaiting_index: dict[int, _Read] = {}
+        self._awaiting_index: dict[int, _PendingRead] = {}
         """Reads that wait for the leader's commit index, by request id."""
         self._last_request_id = 0
-        self._awaiting_apply: list[tuple[int, _Read]] = []
-        self._awaiting_lease: list[_Read] = []
+        self._awaiting_apply: list[tuple[int, _PendingRead]] = []
+        self._awaiting_lease: list[_PendingRead] = []
         self._follower_requests: list[tuple[Node, int]] = []
         """Leader: read-index requests that wait until the lease is confirmed."""
 
     async def wait(self) -> None:
-        """Delay one read, at most by `RPC_TIMEOUT_S`."""
+        """Wait until this node's data is recent enough for a read, but no longer than `RPC_TIMEOUT_S`."""
         if self._raft.has_leader_lease:
             return
         leader = self._raft.leader
@@ -72,7 +72,7 @@ class ReadBarrier:
             loop = asyncio.get_running_loop()
             self._batch = loop.create_future()
             loop.call_soon(self._request_read_index, leader)
-            loop.call_later(RPC_TIMEOUT_S, _release, self._batch)
+            loop.call_later(RPC_TIMEOUT_S, _unblock_read, self._batch)
         await self._batch
 
     def _request_read_index(self, leader: str) -> None:
@@ -97,24 +97,25 @@ class ReadBarrier:
         if read is None:
             return
         if self._raft.applied_index >= message["index"]:
-            _release(read)
+            _unblock_read(read)
         else:
             self._awaiting_apply.append((message["index"], read))
             self._raft.wake()
 
     def after_tick(self) -> None:
+        """Unblock the reads that can be served after a Raft tick."""
         if self._awaiting_lease or self._follower_requests:
             self._serve_leader_reads()
         if self._awaiting_apply:
             applied = self._raft.applied_index
             for index, read in self._awaiting_apply:
                 if index <= applied:
-                    _release(read)
+                    _unblock_read(read)
             self._awaiting_apply = [(index, read) for index, read in self._awaiting_apply if not read.done()]
         if self._awaiting_index:
             if self._raft.leader is None:
                 for read in self._awaiting_index.values():
-                    _release(read)
+                    _unblock_read(read)
             self._awaiting_index = {
                 request_id: read for request_id, read in self._awaiting_index.items() if not read.done()
             }
@@ -129,10 +130,10 @@ class ReadBarrier:
         # A node that no longer leads does not respond to the others; they will soon know its successor.
         self._follower_requests.clear()
         for read in self._awaiting_lease:
-            _release(read)
+            _unblock_read(read)
         self._awaiting_lease.clear()
 
 
-def _release(read: _Read) -> None:
+def _unblock_read(read: _PendingRead) -> None:
     if not read.done():
         read.set_result(None)

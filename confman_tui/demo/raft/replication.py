@@ -23,7 +23,7 @@ class Replicator:
         """When to send the commit index if no other message carries it."""
 
     def tick(self, now: float) -> None:
-        """Send what is due; called after each of PySyncObj's ticks."""
+        """Send missing entries and a pending commit index to the followers; called after each of PySyncObj's ticks."""
         core, internals = self._core, self._internals
         last = internals.log[-1][1]
         if not self._links.peers:
@@ -46,7 +46,7 @@ class Replicator:
         return self._sent_commit
 
     def note_sent(self) -> None:
-        """Note that entries were sent, and with them the commit index."""
+        """Record that entries, and with them the commit index, were sent to the followers."""
         self._sent_commit = self._core.raftCommitIndex
         self.commit_notice_at = None
 

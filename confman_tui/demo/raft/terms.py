@@ -15,5 +15,5 @@ def newer_term_response(term: int) -> Message:
 
 
 def step_down_message(term: int) -> Message:
-    """Return a vote request with an empty log: PySyncObj adopts its term and steps down, but grants no vote."""
+    """Return a vote request with an empty log, which makes PySyncObj adopt ``term`` and step down, but not vote."""
     return {"type": "request_vote", "term": term, "last_log_term": -1, "last_log_index": 0}

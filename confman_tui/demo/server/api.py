@@ -38,10 +38,10 @@ class Api:
                 Route(METRICS_PATH, Resource(open_to_all=True, GET=self._metrics, HEAD=self._metrics)),
                 Route("/health", Resource(open_to_all=True, GET=self._health)),
                 Route(one + "/config", Resource(GET=self._list_entries)),
-                Route(one + "/audit", Resource(GET=self._audit)),
-                Route(one, Resource(GET=self._get_ns, PUT=self._put_ns, DELETE=self._delete_ns)),
-                Route("/api/v1/namespaces", Resource(GET=self._list_ns)),
-                Route("/api/v1/configs", Resource(open_to_all=True, GET=self._all_entries)),
+                Route(one + "/audit", Resource(GET=self._get_audit_log)),
+                Route(one, Resource(GET=self._get_namespace, PUT=self._put_namespace, DELETE=self._delete_namespace)),
+                Route("/api/v1/namespaces", Resource(GET=self._list_namespaces)),
+                Route("/api/v1/configs", Resource(open_to_all=True, GET=self._list_all_entries)),
             ],
             redirect_slashes=False,
             default=responses.empty(404),
@@ -95,11 +95,11 @@ class Api:
 
     # -- reads
 
-    async def _list_ns(self, request: AsgiRequest) -> AsgiResponse:
+    async def _list_namespaces(self, request: AsgiRequest) -> AsgiResponse:
         await self._raft.read_barrier()
         return responses.ok([_namespace_json(path, namespace) for path, namespace in self._store.namespaces()])
 
-    async def _get_ns(self, request: AsgiRequest) -> AsgiResponse:
+    async def _get_namespace(self, request: AsgiRequest) -> AsgiResponse:
         await self._raft.read_barrier()
         path = request.params["ns"]
         namespace = self._store.namespace(path)
@@ -118,11 +118,11 @@ class Api:
         entry = self._store.entry(ns, key)
         return _entry_not_found(ns, key) if entry is None else responses.ok(_entry_json(ns, key, entry, entry.value))
 
-    async def _all_entries(self, request: AsgiRequest) -> StreamedList:
+    async def _list_all_entries(self, request: AsgiRequest) -> StreamedList:
         await self._raft.read_barrier()
-        return StreamedList(_all_entries_row_json(ns, key, entry) for ns, key, entry in self._store.entries())
+        return StreamedList(_entry_json_with_blob_info(ns, key, entry) for ns, key, entry in self._store.entries())
 
-    async def _audit(self, request: AsgiRequest) -> AsgiResponse:
+    async def _get_audit_log(self, request: AsgiRequest) -> AsgiResponse:
         limit = parse_qs(request.query, keep_blank_values=True).get("limit", ["50"])[0]
         try:
             int(limit)
@@ -132,7 +132,7 @@ class Api:
 
     # -- writes
 
-    async def _put_ns(self, request: AsgiRequest) -> AsgiResponse:
+    async def _put_namespace(self, request: AsgiRequest) -> AsgiResponse:
         fields = await self._parse_body(request, body.NAMESPACE)
         if isinstance(fields, AsgiResponse):
             return fields
@@ -146,7 +146,7 @@ class Api:
         )
         return refused or responses.ok(_namespace_json(path, made))
 
-    async def _delete_ns(self, request: AsgiRequest) -> AsgiResponse:
+    async def _delete_namespace(self, request: AsgiRequest) -> AsgiResponse:
         path = request.params["ns"]
         refused = await self._write(
             request, NAMESPACE_NOT_REPLICATED, lambda: _namespace_not_found(path), ("delete_namespace", path)
@@ -176,7 +176,7 @@ class Api:
         )
         return refused or responses.no_content()
 
-    async def _parse_body(self, request: AsgiRequest, shape: body.BodySchema) -> dict[str, str | None] | AsgiResponse:
+    async def _parse_body(self, request: AsgiRequest, schema: body.BodySchema) -> dict[str, str | None] | AsgiResponse:
         content_type = request.header(b"content-type")
         if content_type is None or not body.JSON_TYPE.match(content_type.decode("latin-1")):
             return responses.unsupported_media_type()
@@ -184,15 +184,15 @@ class Api:
         if data is None:
             return responses.empty(413)
         try:
-            return body.read(data, shape)
+            return body.read(data, schema)
         except body.InvalidBodyError as error:
             return responses.invalid(error.errors)
 
     async def _write(
         self,
         request: AsgiRequest,
-        not_replicated: str,
-        missing: Callable[[], AsgiResponse] | None,
+        failure_detail: str,
+        not_found_response: Callable[[], AsgiResponse] | None,
         command: tuple[Any, ...],
     ) -> AsgiResponse | None:
         """Replicate a command. Return None once it is committed, otherwise the error or redirect response."""
@@ -204,8 +204,8 @@ class Api:
             return responses.empty(500) if address is None else responses.redirect(address)
         result = await self._raft.write(*command)
         if result is WriteResult.UNKNOWN:
-            return responses.replication_failed(not_replicated)
-        return missing() if result is WriteResult.MISSING and missing is not None else None
+            return responses.replication_failed(failure_detail)
+        return not_found_response() if result is WriteResult.MISSING and not_found_response is not None else None
 
 
 def _namespace_json(path: str, namespace: StoredNamespace) -> dict[str, Any]:
@@ -229,7 +229,7 @@ def _entry_json(ns: str, key: str, entry: StoredEntry, value: str) -> dict[str, 
     }
 
 
-def _all_entries_row_json(ns: str, key: str, entry: StoredEntry) -> dict[str, Any]:
+def _entry_json_with_blob_info(ns: str, key: str, entry: StoredEntry) -> dict[str, Any]:
     blob = entry.blob_id if entry.is_blob else None
     row = _entry_json(ns, key, entry, entry.value if blob is None else f"[blob:{blob}]")
     del row["namespace"]

@@ -8,9 +8,9 @@ from typing import Any, NamedTuple
 
 JSON_TYPE = re.compile(r"\s*(application/json|text/json|application/[^;\s]+\+json)\s*(;|$)", re.IGNORECASE)
 
-_REQUEST_MISSING = {"request": ["The request field is required."]}
-_STRING = r'"(?:[^"\\]|\\.)*"'
-_PROPERTY_NAME = re.compile(rf"[{{,]\s*({_STRING})\s*:")
+_NO_REQUEST_ERROR = {"request": ["The request field is required."]}
+_JSON_STRING_PATTERN = r'"(?:[^"\\]|\\.)*"'
+_PROPERTY_NAME = re.compile(rf"[{{,]\s*({_JSON_STRING_PATTERN})\s*:")
 
 Errors = dict[str, list[str]]
 
@@ -41,36 +41,36 @@ class InvalidBodyError(Exception):
 def read(body: bytes, schema: BodySchema) -> dict[str, str | None]:
     """Return the body's fields by name, with None for an absent field. Raises InvalidBodyError."""
     if not body.strip():
-        raise InvalidBodyError({"": ["A non-empty request body is required."], **_REQUEST_MISSING})
+        raise InvalidBodyError({"": ["A non-empty request body is required."], **_NO_REQUEST_ERROR})
     try:
         data = json.loads(body)
     except (ValueError, RecursionError) as error:
-        path, text = _syntax_error(body, error)
-        raise InvalidBodyError({path: [text], **_REQUEST_MISSING}) from None
+        path, text = _syntax_error_path_and_text(body, error)
+        raise InvalidBodyError({path: [text], **_NO_REQUEST_ERROR}) from None
     if data is None:
-        raise InvalidBodyError({"": ["A non-empty request body is required."], **_REQUEST_MISSING})
+        raise InvalidBodyError({"": ["A non-empty request body is required."], **_NO_REQUEST_ERROR})
     if not isinstance(data, dict):
-        raise InvalidBodyError({"$": [_conversion_error_text(body, schema.type_name, "$", data)], **_REQUEST_MISSING})
+        raise InvalidBodyError({"$": [_conversion_error_text(body, schema.type_name, "$", data)], **_NO_REQUEST_ERROR})
     return _validated_fields(body, {str(name).lower(): value for name, value in data.items()}, schema)
 
 
-def _validated_fields(body: bytes, given: dict[str, Any], schema: BodySchema) -> dict[str, str | None]:
+def _validated_fields(body: bytes, parsed_json: dict[str, Any], schema: BodySchema) -> dict[str, str | None]:
     for field in schema.fields:
-        value = given.get(field.name)
+        value = parsed_json.get(field.name)
         if value is not None and not isinstance(value, str):
             path = f"$.{field.name}"
             raise InvalidBodyError(
-                {path: [_conversion_error_text(body, "System.String", path, value)], **_REQUEST_MISSING}
+                {path: [_conversion_error_text(body, "System.String", path, value)], **_NO_REQUEST_ERROR}
             )
     for field in schema.fields:
-        if field.required and field.name not in given:
+        if field.required and field.name not in parsed_json:
             text = f"JSON deserialization for type '{schema.type_name}' was missing required properties including: "
-            raise InvalidBodyError({"$": [f"{text}'{field.name}'."], **_REQUEST_MISSING})
+            raise InvalidBodyError({"$": [f"{text}'{field.name}'."], **_NO_REQUEST_ERROR})
     for field in schema.fields:
-        if field.required and given[field.name] is None:
+        if field.required and parsed_json[field.name] is None:
             name = field.name.capitalize()
             raise InvalidBodyError({name: [f"The {name} field is required."]})
-    return {field.name: given.get(field.name) for field in schema.fields}
+    return {field.name: parsed_json.get(field.name) for field in schema.fields}
 
 
 def _position_text(body: bytes, offset: int) -> str:
@@ -91,7 +91,7 @@ def _conversion_error_text(body: bytes, type_name: str, path: str, value: Any) -
     return f"The JSON value could not be converted to {type_name}. Path: {path} | {_position_text(body, end)}"
 
 
-def _syntax_error(body: bytes, error: Exception) -> tuple[str, str]:
+def _syntax_error_path_and_text(body: bytes, error: Exception) -> tuple[str, str]:
     text = body.decode("utf-8", "replace")
     at = error.pos if isinstance(error, json.JSONDecodeError) else 0
     names = _PROPERTY_NAME.findall(text[:at])

@@ -1,4 +1,4 @@
-"""Formats times, ids and addresses like Confman's platform (.NET 10, ASP.NET Core), following recorded responses."""
+"""Formats timestamps, IDs and URLs as Confman's platform (.NET 10, ASP.NET Core) did in recorded responses."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from urllib.parse import unquote_to_bytes
 
 _ESCAPED_SLASH = re.compile(r"%(?=2[fF])")
 _ESCAPE = re.compile(r"%([0-9a-fA-F]{2})")
-_STAYS_ESCAPED = re.compile(r"%(?!2[fF])|[?#\[\]\\\x00-\x1f\x7f-\x9f]")
+_ESCAPED_IN_REDIRECT_PATH = re.compile(r"%(?!2[fF])|[?#\[\]\\\x00-\x1f\x7f-\x9f]")
 _RESERVED = frozenset(b";/?:@&=+$,#[]!'()*%\\")
 """Characters that .NET leaves escaped in a readable address (Uri.ToString)."""
 
 
-def _decimals_text(ticks: int) -> str:
+def _fractional_seconds_text(ticks: int) -> str:
     digits = f"{ticks:07d}".rstrip("0")
     return f".{digits}" if digits else ""
 
@@ -28,11 +28,11 @@ def now_ticks() -> int:
 def format_time(ticks: int) -> str:
     """Format a time for write and health responses: up to 7 decimals, without trailing zeros."""
     seconds, rest = divmod(ticks, 10_000_000)
-    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%S}{_decimals_text(rest)}+00:00"
+    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%S}{_fractional_seconds_text(rest)}+00:00"
 
 
 def format_time_ms(ticks: int) -> str:
-    """Format a time as reads return it, truncated to milliseconds."""
+    """Format a timestamp for read responses, truncated to milliseconds."""
     return format_time(ticks - ticks % 10_000)
 
 
@@ -50,15 +50,14 @@ def decoded_path(raw_path: str) -> str:
 
 
 def redirect_location(base: str, path: str, query: str) -> str | None:
-    """Return a redirect's address from a decoded `path` and a raw `query`. Return None if the address is not ASCII, in
-    which case Confman responds with 500."""
-    address = base + _STAYS_ESCAPED.sub(lambda match: f"%{ord(match[0]):02X}", path)
+    """Build a redirect URL from a decoded path and a raw query; None if it is not ASCII (Confman then sends 500)."""
+    address = base + _ESCAPED_IN_REDIRECT_PATH.sub(lambda match: f"%{ord(match[0]):02X}", path)
     if query:
-        address += "?" + _unescaped(query)
+        address += "?" + _unescape_query(query)
     return address if address.isascii() else None
 
 
-def _unescaped(query: str) -> str:
+def _unescape_query(query: str) -> str:
     def one(match: re.Match[str]) -> str:
         code = int(match[1], 16)
         return match[0] if code in _RESERVED or code < 0x20 or 0x7F <= code <= 0x9F else chr(code)

@@ -17,7 +17,7 @@ API_KEYS: dict[str, tuple[str, bool]] = {
     "confman_dev_abc123": ("Development Admin", True),
     "confman_dev_reader": ("Development Reader", False),
 }
-"""Confman's own development keys, with their names and whether they may write."""
+"""Maps each of Confman's development API keys to (user name, whether the user may write)."""
 
 
 class AsgiRequest:
@@ -102,6 +102,7 @@ class Resource:
 
 
 def _authenticate(key: bytes | None) -> tuple[str, bool] | None:
+    """Return (user name, whether the user may write), or None for a missing or unknown API key."""
     if key is None:
         return None
     for known, who in API_KEYS.items():

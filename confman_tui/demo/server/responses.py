@@ -24,8 +24,7 @@ _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 
 
 class AsgiResponse:
-    """A complete response, as an ASGI application. Without a Content-Length header the body is chunked, like
-    Confman's."""
+    """A complete response, as an ASGI application. Without Content-Length the body is chunked, as by Confman."""
 
     __slots__ = ("_body", "_headers", "status")
 
@@ -79,13 +78,12 @@ def empty(status: int, *headers: tuple[bytes, bytes]) -> AsgiResponse:
     return AsgiResponse(status, [_NO_BODY, *headers])
 
 
-def method_not_allowed(allowed: bytes, *, head: bool) -> AsgiResponse:
-    return AsgiResponse(405, [(b"allow", allowed)] if head else [_NO_BODY, (b"allow", allowed)])
+def method_not_allowed(allowed_methods: bytes, *, head: bool) -> AsgiResponse:
+    return AsgiResponse(405, [(b"allow", allowed_methods)] if head else [_NO_BODY, (b"allow", allowed_methods)])
 
 
 def preflight(headers: Iterable[tuple[bytes, bytes]]) -> AsgiResponse | None:
-    """Return a response that allows any CORS preflight request, or None if the headers lack an origin or a requested
-    method. The caller adds the allow-origin header."""
+    """Allow any CORS preflight request; return None for other requests. The caller adds the allow-origin header."""
     sent = dict(headers)
     method = sent.get(b"access-control-request-method")
     if method is None or b"origin" not in sent:

@@ -1,4 +1,4 @@
-"""Runs a node: its folder's lock, Raft, HTTP, and the program's commands, in one event loop."""
+"""Runs a demo node: locks its folder, then serves Raft, HTTP and the parent's fault commands in one event loop."""
 
 from __future__ import annotations
 
@@ -45,9 +45,9 @@ log = logging.getLogger(__name__)
 
 BACKLOG = 2048
 KEEP_ALIVE_S = 130
-"""The default of Kestrel, Confman's web server."""
+"""The HTTP keep-alive timeout: the default of Kestrel, Confman's web server."""
 FOLDER_WAIT_S = 2.0
-"""How long to wait for the folder's previous process to end."""
+"""How long to wait for the lock on the node's folder, which the node's previous process may still hold."""
 
 
 class _Server(Server):
@@ -57,7 +57,7 @@ class _Server(Server):
     def capture_signals(self) -> Generator[None, None, None]:
         yield
 
-    def end(self) -> None:
+    def exit_now(self) -> None:
         self.should_exit = self.force_exit = True
 
 
@@ -105,7 +105,7 @@ def _listen(url: str) -> socket.socket:
     return listening
 
 
-async def _serve(options: NodeOptions, listening: socket.socket) -> int:
+async def _serve(options: NodeOptions, listening_socket: socket.socket) -> int:
     store = Store()
     peers = tuple(name for name in options.nodes if name != options.name)
     low, high = options.election_timeout_ms
@@ -139,7 +139,7 @@ async def _serve(options: NodeOptions, listening: socket.socket) -> int:
     )
     server = _Server(config)
     loop = asyncio.get_running_loop()
-    loop.add_signal_handler(signal.SIGTERM, server.end)
+    loop.add_signal_handler(signal.SIGTERM, server.exit_now)
 
     def on_command(command: NodeCommand) -> None:
         match command:
@@ -157,7 +157,7 @@ async def _serve(options: NodeOptions, listening: socket.socket) -> int:
     gc.collect()
     gc.freeze()
     log.info("%s serves %s", options.name, options.nodes[options.name])
-    await server.serve(sockets=[listening])
+    await server.serve(sockets=[listening_socket])
     raft.close()
     return 0
 

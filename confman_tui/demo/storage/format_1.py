@@ -1,4 +1,4 @@
-"""Reads the files of a demo node in format 1, which hold pickles, and writes them in the present format."""
+"""Converts a demo node's files from storage format 1, which used pickle, to the current format."""
 
 from __future__ import annotations
 
@@ -22,32 +22,32 @@ from confman_tui.demo.storage.snapshot_file import Head, SnapshotReader, Snapsho
 from confman_tui.demo.storage.startup import SNAPSHOT
 from confman_tui.demo.storage.store import Store
 
-_JOURNAL_1 = b"confman-demo-journal-1\n"
-_SNAPSHOT_1 = b"confman-demo-snapshot-1\n"
-_RECORD_1 = struct.Struct("<IIQQ")
-"""Length of the command, checksum of all that follows, index, term."""
+_V1_JOURNAL_MAGIC = b"confman-demo-journal-1\n"
+_V1_SNAPSHOT_MAGIC = b"confman-demo-snapshot-1\n"
+_V1_RECORD_HEADER = struct.Struct("<IIQQ")
+"""A record's header: the command's length, the checksum of the rest of the record, index and term."""
 
 
-class _Meta1(msgspec.Struct):
+class _MetaV1(msgspec.Struct):
     term: int
     vote: str | None
     commit: int
 
 
-def rewrite(node: Path, new_path: Callable[[Path], Path]) -> None:
+def rewrite(node_folder: Path, new_path: Callable[[Path], Path]) -> None:
     """Write a node's files in the current format, each to ``new_path(file)``. Raises DamagedError or OSError."""
-    if not (node / JOURNAL).exists():
+    if not (node_folder / JOURNAL).exists():
         return
-    entries = _read_journal(node / JOURNAL)
-    if (node / SNAPSHOT).exists():
-        _write_snapshot(node / SNAPSHOT, new_path(node / SNAPSHOT))
-    old = _read_meta(node / META)
+    entries = _read_journal(node_folder / JOURNAL)
+    if (node_folder / SNAPSHOT).exists():
+        _write_snapshot(node_folder / SNAPSHOT, new_path(node_folder / SNAPSHOT))
+    old = _read_meta(node_folder / META)
     # As version 1 did at its start: what a loss of power took from the log does not count as committed.
     last = entries[-1][1] if entries else 1
     term = max([old.term, *(entry[2] for entry in entries)])
     new = meta.Meta(term, old.vote if term == old.term else None, max(1, min(old.commit, last)))
-    meta.save(new_path(node / META), new, fsync=True)
-    _write_journal(new_path(node / JOURNAL), entries)
+    meta.save(new_path(node_folder / META), new, fsync=True)
+    _write_journal(new_path(node_folder / JOURNAL), entries)
 
 
 def _write_journal(path: Path, entries: Sequence[RaftEntry]) -> None:
@@ -60,28 +60,28 @@ def _write_journal(path: Path, entries: Sequence[RaftEntry]) -> None:
         os.close(fd)
 
 
-def _write_snapshot(old: Path, path: Path) -> None:
-    with os.fdopen(disk.open_regular_file(old, os.O_RDONLY), "rb") as file:
-        if file.read(len(_SNAPSHOT_1)) != _SNAPSHOT_1:
-            raise DamagedError(old, "it does not begin as a snapshot of the demo cluster does", 0)
+def _write_snapshot(old_path: Path, new_path: Path) -> None:
+    with os.fdopen(disk.open_regular_file(old_path, os.O_RDONLY), "rb") as file:
+        if file.read(len(_V1_SNAPSHOT_MAGIC)) != _V1_SNAPSHOT_MAGIC:
+            raise DamagedError(old_path, "it does not begin as a snapshot of the demo cluster does", 0)
         store = Store()
         try:
             last, previous, namespaces = _PlainUnpickler(file).load()
             store.load(namespaces, _read_rows(file))
             head = Head(_convert_entry(*last), _convert_entry(*previous), store.rows()[0], len(store))
         except _UNPICKLING_ERRORS as error:
-            raise DamagedError(old, f"it is no whole snapshot ({error})", file.tell()) from None
-    with os.fdopen(disk.create(path), "wb") as written:
+            raise DamagedError(old_path, f"it is no whole snapshot ({error})", file.tell()) from None
+    with os.fdopen(disk.create(new_path), "wb") as written:
         writer = SnapshotWriter(written, head)
         for rows in row_slices(store.rows()[1]):
             writer.write_slice(rows)
         written.flush()
         disk.sync_file(written.fileno())
     try:
-        for _ in SnapshotReader(path).entries():
+        for _ in SnapshotReader(new_path).entries():
             pass  # checks the type of each value
     except DamagedError as error:
-        raise DamagedError(old, f"it holds other values than the store's ({error})") from None
+        raise DamagedError(old_path, f"it holds other values than the store's ({error})") from None
 
 
 def _read_rows(file: io.BufferedReader) -> Iterator[tuple[Any, ...]]:
@@ -89,26 +89,26 @@ def _read_rows(file: io.BufferedReader) -> Iterator[tuple[Any, ...]]:
         yield from rows
 
 
-def _read_meta(path: Path) -> _Meta1:
+def _read_meta(path: Path) -> _MetaV1:
     if not path.exists():
-        return _Meta1(0, None, 1)
+        return _MetaV1(0, None, 1)
     try:
-        return msgspec.json.decode(disk.read_regular_file(path), type=_Meta1)
+        return msgspec.json.decode(disk.read_regular_file(path), type=_MetaV1)
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise DamagedError(path, f"it does not contain a valid term and vote ({error})") from None
 
 
 def _read_journal(path: Path) -> list[RaftEntry]:
     data = disk.read_regular_file(path)
-    if not data.startswith(_JOURNAL_1):
-        if _JOURNAL_1.startswith(data):
+    if not data.startswith(_V1_JOURNAL_MAGIC):
+        if _V1_JOURNAL_MAGIC.startswith(data):
             return []  # killed while the first bytes were written
         raise DamagedError(path, "it does not begin as a journal of the demo cluster does", 0)
     entries: list[RaftEntry] = []
-    at = len(_JOURNAL_1)
-    while at + _RECORD_1.size <= len(data):
-        size, crc, index, term = _RECORD_1.unpack_from(data, at)
-        begin = at + _RECORD_1.size
+    at = len(_V1_JOURNAL_MAGIC)
+    while at + _V1_RECORD_HEADER.size <= len(data):
+        size, crc, index, term = _V1_RECORD_HEADER.unpack_from(data, at)
+        begin = at + _V1_RECORD_HEADER.size
         if begin + size > len(data) or not any(data[at:]):
             break  # cut short by a kill or a loss of power: it was never acknowledged
         if zlib.crc32(data[at + 8 : begin + size]) != crc:

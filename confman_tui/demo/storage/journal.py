@@ -74,8 +74,8 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
             os.close(fd)
         self._replace_with(fresh)
 
-    def _replace_with(self, fresh: Path) -> None:
-        fresh.replace(self._path)
+    def _replace_with(self, new_file: Path) -> None:
+        new_file.replace(self._path)
         if self._fsync:
             disk.sync_folder(self._path.parent)
 
@@ -92,7 +92,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         else:
             self._end_mark.set(end)
         if len(command) > self._largest_command_bytes:
-            self._note_largest(len(command))
+            self._set_largest_command_bytes(len(command))
         self._entries.append(entry)
 
     def sync(self) -> None:
@@ -110,14 +110,13 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
 
     @property
     def size(self) -> int:
-        """The file's size in bytes."""
         return self._record_end_offsets[-1] if self._record_end_offsets else HEAD_BYTES
 
     @property
     def largest_command_bytes(self) -> int:
         return self._largest_command_bytes
 
-    def _note_largest(self, size: int) -> None:
+    def _set_largest_command_bytes(self, size: int) -> None:
         self._largest_command_bytes = size
         self.on_largest_command(size)
 
@@ -137,7 +136,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         del self._record_end_offsets[entryFrom:]
 
     def _truncate(self, end: int, last_index: int) -> None:
-        """Truncate the file, after lowering the end mark and commit index: a file shorter than those is damaged."""
+        """Truncate the file to ``end`` bytes, first lowering its `EndMark` and commit index so that it stays valid."""
         if self._meta.commit > last_index:
             self._meta.commit = last_index
             self._save_meta()
@@ -173,7 +172,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         before = self.size
         self._fd, self._end_mark, self._unsynced = fd, mark, False
         self._entries, self._record_end_offsets = remaining, ends
-        self._note_largest(max((len(command) for command, _, _ in remaining), default=0))
+        self._set_largest_command_bytes(max((len(command) for command, _, _ in remaining), default=0))
         self.on_compacted(before - self.size)
 
     @overload

@@ -1,6 +1,6 @@
 """The format of the journal's file, and the recovery of a file with an incomplete end.
 
-The file begins with a head: its kind, and the mark, which is the end of the last complete record that another node or a
+The header holds magic bytes and the end mark: the offset after the last complete record that another node or a
 client may know of. The mark is moved once a record is complete, by a store into mapped memory, which survives SIGKILL
 like a write but costs no system call. So the state of the file is never ambiguous:
 
@@ -9,8 +9,8 @@ like a write but costs no system call. So the state of the file is never ambiguo
   when a kill or a loss of power came, and is cut off. It only counts as damage if complete records follow it, since
   after a loss of power the mark itself may be old.
 
-A record is a head (tag, length, index, term, checksum of the command), the head's own checksum, and the command.
-Because the head has its own checksum, a damaged length can't look like a record that was cut short.
+A record is a header (tag, length, index, term, checksum of the command), the header's own checksum, and the command.
+Because the header has its own checksum, a damaged length can't look like a record that was cut short.
 """
 
 from __future__ import annotations
@@ -32,13 +32,13 @@ RaftEntry = tuple[bytes, int, int]
 MAGIC = b"confman-demo-journal-2\n\0"
 _MAGIC_PREFIX = b"confman-demo-journal-"
 HEAD_BYTES = len(MAGIC) + 8
-"""The magic bytes and the end mark."""
+"""The size of the file's header: the magic bytes and the end mark."""
 
-_TAG = b"\xc5REC"
+_RECORD_TAG = b"\xc5REC"
 """Marks the beginning of a record, so that records can be found in a damaged file."""
-_HEAD = struct.Struct("<4sIQQI")
-_HEAD_CHECKSUM = struct.Struct("<I")
-_RECORD_HEAD = _HEAD.size + _HEAD_CHECKSUM.size
+_RECORD_HEADER = struct.Struct("<4sIQQI")
+_RECORD_HEADER_CHECKSUM = struct.Struct("<I")
+_RECORD_HEADER_BYTES = _RECORD_HEADER.size + _RECORD_HEADER_CHECKSUM.size
 
 
 def encode_mark(end: int) -> int:
@@ -78,8 +78,8 @@ def new_head(records: int = 0) -> bytes:
 
 def encode_record(entry: RaftEntry) -> bytes:
     command, index, term = entry
-    head = _HEAD.pack(_TAG, len(command), index, term, zlib.crc32(command))
-    return head + _HEAD_CHECKSUM.pack(zlib.crc32(head)) + command
+    head = _RECORD_HEADER.pack(_RECORD_TAG, len(command), index, term, zlib.crc32(command))
+    return head + _RECORD_HEADER_CHECKSUM.pack(zlib.crc32(head)) + command
 
 
 class Contents(NamedTuple):
@@ -91,7 +91,7 @@ class Contents(NamedTuple):
 
 
 class _BadRecordError(Exception):
-    """There is no complete record at this place; the text says why."""
+    """There is no complete, valid record at an offset of the journal; the message says why."""
 
     def __init__(self, why: str, *, truncated: bool) -> None:
         super().__init__(why)
@@ -107,7 +107,7 @@ def read(data: bytes, path: Path) -> Contents:
     at = HEAD_BYTES
     while at < len(data):
         try:
-            entry, end = _record_at(data, at)
+            entry, end = _read_record_and_end(data, at)
         except _BadRecordError as bad:
             _check_is_torn_tail(data, path, at, mark, entries, bad)
             return Contents(entries, ends, _torn_tail_text(data, at, bad))
@@ -121,7 +121,7 @@ def read(data: bytes, path: Path) -> Contents:
         ends.append(end)
         at = end
     if at < mark:
-        raise DamagedError(path, f"it ends there, {mark - at} bytes too soon, {_position_text(entries)}", at)
+        raise DamagedError(path, f"it ends there, {mark - at} bytes too soon, {_after_last_entry_text(entries)}", at)
     return Contents(entries, ends, "")
 
 
@@ -139,13 +139,13 @@ def _read_mark(data: bytes, path: Path) -> int:
     return mark
 
 
-def _record_at(data: bytes, at: int) -> tuple[RaftEntry, int]:
-    if len(data) - at < _RECORD_HEAD:
+def _read_record_and_end(data: bytes, at: int) -> tuple[RaftEntry, int]:
+    if len(data) - at < _RECORD_HEADER_BYTES:
         raise _BadRecordError("a record's head is cut short", truncated=True)
-    if not _is_valid_record_head(data, at):
+    if not _is_valid_record_header(data, at):
         raise _BadRecordError("a record's head is corrupt", truncated=False)
-    _, size, index, term, crc = _HEAD.unpack_from(data, at)
-    begin = at + _RECORD_HEAD
+    _, size, index, term, crc = _RECORD_HEADER.unpack_from(data, at)
+    begin = at + _RECORD_HEADER_BYTES
     end = begin + size
     if end > len(data):
         raise _BadRecordError(f"entry {index} is cut short", truncated=True)
@@ -155,35 +155,35 @@ def _record_at(data: bytes, at: int) -> tuple[RaftEntry, int]:
     return (command, index, term), end
 
 
-def _is_valid_record_head(data: bytes, at: int) -> bool:
-    if len(data) - at < _RECORD_HEAD:
+def _is_valid_record_header(data: bytes, at: int) -> bool:
+    if len(data) - at < _RECORD_HEADER_BYTES:
         return False
-    (check,) = _HEAD_CHECKSUM.unpack_from(data, at + _HEAD.size)
-    return data.startswith(_TAG, at) and zlib.crc32(data[at : at + _HEAD.size]) == check
+    (check,) = _RECORD_HEADER_CHECKSUM.unpack_from(data, at + _RECORD_HEADER.size)
+    return data.startswith(_RECORD_TAG, at) and zlib.crc32(data[at : at + _RECORD_HEADER.size]) == check
 
 
 def _check_is_torn_tail(
-    data: bytes, path: Path, at: int, mark: int, entries: list[RaftEntry], bad: _BadRecordError
+    data: bytes, path: Path, offset: int, mark: int, entries: list[RaftEntry], error: _BadRecordError
 ) -> None:
-    """Raise DamagedError unless the bytes from here on are the remainder of a record that was never acknowledged."""
-    if at < mark:
-        raise DamagedError(path, f"{bad}, {_position_text(entries)}", at)
-    if bad.truncated:
+    """Raise DamagedError unless the bytes from ``offset`` on are an incomplete record that was never acknowledged."""
+    if offset < mark:
+        raise DamagedError(path, f"{error}, {_after_last_entry_text(entries)}", offset)
+    if error.truncated:
         return
-    later = data.find(_TAG, at + 1)
+    later = data.find(_RECORD_TAG, offset + 1)
     while later >= 0:
-        if _is_valid_record_head(data, later):
+        if _is_valid_record_header(data, later):
             raise DamagedError(
-                path, f"{bad}, {_position_text(entries)}, and further records follow at byte {later}", at
+                path, f"{error}, {_after_last_entry_text(entries)}, and further records follow at byte {later}", offset
             )
-        later = data.find(_TAG, later + 1)
+        later = data.find(_RECORD_TAG, later + 1)
 
 
-def _position_text(entries: list[RaftEntry]) -> str:
+def _after_last_entry_text(entries: list[RaftEntry]) -> str:
     return f"after entry {entries[-1][1]}" if entries else "before its first entry"
 
 
-def _torn_tail_text(data: bytes, at: int, bad: _BadRecordError) -> str:
-    rest = data[at:]
-    what = "all zero" if not rest.strip(b"\0") else str(bad)
-    return f"the last {len(rest)} bytes, from byte {at} on: {what}"
+def _torn_tail_text(data: bytes, offset: int, error: _BadRecordError) -> str:
+    rest = data[offset:]
+    what = "all zero" if not rest.strip(b"\0") else str(error)
+    return f"the last {len(rest)} bytes, from byte {offset} on: {what}"

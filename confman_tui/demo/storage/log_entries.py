@@ -15,7 +15,7 @@ class _PutNamespace(msgspec.Struct, frozen=True, array_like=True, forbid_unknown
     path: str
     description: str | None
     owner: str
-    at: str
+    timestamp: str
 
 
 class _DeleteNamespace(
@@ -28,9 +28,9 @@ class _PutEntry(msgspec.Struct, frozen=True, array_like=True, forbid_unknown_fie
     namespace: str
     key: str
     value: str
-    kind: str
-    at: str
-    by: str
+    value_type: str
+    timestamp: str
+    updated_by: str
 
 
 class _DeleteEntry(msgspec.Struct, frozen=True, array_like=True, forbid_unknown_fields=True, tag="delete_entry"):
@@ -46,8 +46,8 @@ _APPLY_METHOD_ID = 0
 """PySyncObj's number for the only replicated method, `Store.apply`."""
 REGULAR, NO_OP = 0, 1
 """An entry's first byte, as PySyncObj numbers it: a call of `Store.apply`, or a new leader's empty entry."""
-_NO_OP = bytes([NO_OP])
-_REGULAR = bytes([REGULAR])
+_NO_OP_ENTRY = bytes([NO_OP])
+_REGULAR_PREFIX = bytes([REGULAR])
 
 
 def encoded(data: Any) -> bytes:
@@ -75,16 +75,16 @@ def dumps(call: tuple[int, tuple[Any, ...]]) -> bytes:
 
 
 def loads(data: bytes) -> tuple[int, tuple[Any, ...]]:
-    """Decode a call. Raises msgspec.DecodeError if it is not one of the store's commands."""
+    """Decode the output of `dumps` to (method number, arguments). Raises msgspec.DecodeError for anything else."""
     command = _decode(data)
     return _APPLY_METHOD_ID, (command.__struct_config__.tag, *_astuple(command))
 
 
 def check(command: bytes) -> None:
     """Raise ValueError unless this is a valid log entry: a command of the store, or the empty entry of a new leader."""
-    if command == _NO_OP:
+    if command == _NO_OP_ENTRY:
         return
-    if command[:1] != _REGULAR:
+    if command[:1] != _REGULAR_PREFIX:
         raise ValueError("it is of a kind that this program does not write")
     try:
         _decode(memoryview(command)[1:])

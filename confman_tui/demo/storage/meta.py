@@ -22,10 +22,10 @@ class Meta(msgspec.Struct):
     vote: str | None = None
     """The candidate that this node voted for in this term."""
     commit: Annotated[int, msgspec.Meta(ge=1)] = 1
-    """Index of the last entry known to be committed; may lag."""
+    """The index of the last entry known to be committed; may lag behind the real commit index."""
 
 
-class _MetaFile(Meta, forbid_unknown_fields=True, kw_only=True):
+class _MetaWithChecksum(Meta, forbid_unknown_fields=True, kw_only=True):
     check: int
 
 
@@ -34,7 +34,7 @@ def _checksum(meta: Meta) -> int:
 
 
 _encode = msgspec.json.Encoder().encode
-_decode = msgspec.json.Decoder(_MetaFile).decode
+_decode = msgspec.json.Decoder(_MetaWithChecksum).decode
 
 
 def load(path: Path) -> Meta:
@@ -55,7 +55,7 @@ def save(path: Path, meta: Meta, *, fsync: bool) -> None:
     fresh = path.with_suffix(".new")
     fd = disk.create(fresh)
     try:
-        stored = _MetaFile(term=meta.term, vote=meta.vote, commit=meta.commit, check=_checksum(meta))
+        stored = _MetaWithChecksum(term=meta.term, vote=meta.vote, commit=meta.commit, check=_checksum(meta))
         disk.write_all(fd, _encode(stored))
         if fsync:
             disk.sync_file(fd)

@@ -37,8 +37,7 @@ RETRY_INTERVAL_S = 10.0
 """Seconds until the next attempt after a failed snapshot; the journal just grows in the meantime."""
 
 Part = tuple[bytes, int, bool]
-"""A chunk of a snapshot file in transfer: its bytes, their offset, and an end-of-file flag. The final chunk has no
-bytes."""
+"""A chunk of a snapshot in transfer: (bytes, file offset, is end of file). The final chunk has no bytes."""
 
 
 class _SnapshotInProgress(NamedTuple):
@@ -70,15 +69,14 @@ class Snapshots:
         self._outgoing: dict[Hashable, BinaryIO] = {}
         self._incoming: BinaryIO | None = None
         self._loaded: LastEntries | None = None
-        """What the next `deserialize` returns without reading the file, because the store has already loaded it;
-        otherwise None."""
+        """Set if the store has already loaded the snapshot, so that the next `deserialize` need not read it."""
         self.rejection_reason = ""
         """Why the leader's last snapshot was unusable, or empty. While set, the store lacks compacted entries."""
 
     # -- writing
 
     def checkSerializing(self) -> tuple[int, int | None]:
-        """Return the state of the snapshot being written; success or failure is reported only once."""
+        """Return (`SERIALIZER_STATE`, the ``id`` given to `serialize`); success or failure is reported only once."""
         state = self._state
         if state in (SERIALIZER_STATE.SUCCESS, SERIALIZER_STATE.FAILED):
             self._state = SERIALIZER_STATE.NOT_SERIALIZING
@@ -88,7 +86,7 @@ class Snapshots:
         return state, self._entry_id
 
     def serialize(self, data: tuple[Any, RaftEntry, RaftEntry, Any], id: int) -> None:
-        """Start writing a snapshot; `data` contains its last two log entries."""
+        """Start writing a snapshot. ``data`` is PySyncObj's (state, last log entry, previous log entry, members)."""
         loop = asyncio.get_running_loop()
         if loop.time() < self._retry_at:
             return
@@ -133,15 +131,15 @@ class Snapshots:
             if error is not None:
                 raise error
             writing.file.close()
-            self._replace(self._new_file)
+            self._replace_snapshot_file(self._new_file)
         except OSError as failure:
             self._on_write_error(failure)
         else:
             self._writing = None
             self._state = SERIALIZER_STATE.SUCCESS
 
-    def _replace(self, fresh: Path) -> None:
-        fresh.replace(self._file)
+    def _replace_snapshot_file(self, new_file: Path) -> None:
+        new_file.replace(self._file)
         if self._fsync:
             disk.sync_folder(self._file.parent)
 
@@ -183,7 +181,7 @@ class Snapshots:
     # -- sending and receiving
 
     def getTransmissionData(self, transmissionID: Hashable) -> Part | None:
-        """Return the next part of the snapshot for a node. PySyncObj looks only at the part's last item."""
+        """Return the snapshot's next chunk for a follower. PySyncObj itself reads only the end-of-file flag."""
         file = self._outgoing.get(transmissionID)
         if file is None:
             if not self._file.exists():
@@ -231,7 +229,7 @@ class Snapshots:
         # A snapshot that is being written here is older, and must not replace this one.
         self._abort_writing()
         self._state = SERIALIZER_STATE.NOT_SERIALIZING
-        self._replace(self._incoming_file)
+        self._replace_snapshot_file(self._incoming_file)
         self._loaded, self.rejection_reason = loaded, ""
         return True
 
@@ -242,6 +240,7 @@ class Snapshots:
 
 
 def row_slices(entries: list[tuple[tuple[str, str], StoredEntry]]) -> Iterator[list[tuple[Any, ...]]]:
+    """Yield the ((namespace, key), entry) pairs as batches of flat snapshot rows."""
     rows: list[tuple[Any, ...]] = []
     characters = 0
     for place, entry in entries:

@@ -1,6 +1,5 @@
-"""The format of a snapshot's file: a head, and the entries in slices. Each slice has its length and a running checksum,
-which reveals parts that are damaged, missing or from another file. Everything is MessagePack with fixed types.
-"""
+"""The snapshot file format: a header, then the key-value pairs in slices, all MessagePack with fixed types. Each slice
+has its length and a running checksum, which reveals parts that are damaged, missing or from another file."""
 
 from __future__ import annotations
 
@@ -23,7 +22,7 @@ _FRAME = struct.Struct("<II")
 """The length of the slice that follows, and the checksum up to the slice's end."""
 
 NamespaceRow = tuple[str, str | None, str, str]
-"""Path, description, owner, time."""
+"""A namespace's path, description, owner and creation time."""
 EntryRow = tuple[str, str, str, str, int, str, str]
 """Namespace and key, then the fields of `StoredEntry`."""
 

@@ -9,7 +9,7 @@ from typing import Any, ClassVar, NamedTuple
 from pysyncobj import SyncObjConsumer, replicated
 
 BLOB_BYTES = 64 * 1024
-"""Values of at least this many bytes (UTF-8) are treated as Confman's blobs."""
+"""Values of at least this many bytes (UTF-8) are reported as blobs: Confman lists their hash in place of their text."""
 
 
 class StoredNamespace(NamedTuple):
@@ -41,10 +41,8 @@ class StoredEntry(NamedTuple):
 
 
 class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
-    """The replicated state. Reads are plain method calls on the state that this node has applied.
-
-    PySyncObj gets this object as a consumer. Snapshots use `rows` and `load`.
-    """
+    """The replicated state. Reads are plain method calls on the state that this node has applied. PySyncObj gets this
+    object as a consumer. Snapshots use `rows` and `load`."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -63,9 +61,9 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
         """Apply one committed command. Return False if there was nothing to delete."""
         return self._COMMANDS[name](self, *args)
 
-    def _put_namespace(self, path: str, description: str | None, owner: str, at: str) -> bool:
+    def _put_namespace(self, path: str, description: str | None, owner: str, created_at: str) -> bool:
         old = self._namespaces.get(path)
-        self._namespaces[path] = StoredNamespace(description, owner, old.created_at if old else at)
+        self._namespaces[path] = StoredNamespace(description, owner, old.created_at if old else created_at)
         return True
 
     def _delete_namespace(self, path: str) -> bool:
@@ -75,9 +73,9 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
             self.characters -= len(self._entries.pop((path, key)).value)
         return True
 
-    def _put_entry(self, namespace: str, key: str, value: str, type_: str, at: str, by: str) -> bool:
+    def _put_entry(self, namespace: str, key: str, value: str, type_: str, updated_at: str, updated_by: str) -> bool:
         old = self._entries.get((namespace, key))
-        self._entries[namespace, key] = StoredEntry(value, type_, old.version + 1 if old else 1, at, by)
+        self._entries[namespace, key] = StoredEntry(value, type_, old.version + 1 if old else 1, updated_at, updated_by)
         self.characters += len(value) - (len(old.value) if old else 0)
         if old is None:
             self._keys.setdefault(namespace, {})[key] = None
@@ -113,12 +111,13 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
         return self._entries.get((namespace, key))
 
     def entries_of(self, namespace: str) -> list[tuple[str, StoredEntry]]:
-        """Return a namespace's entries, with overwritten keys last, as in Confman's recorded responses."""
+        """Return a namespace's (key, entry) pairs, with overwritten keys last, as in Confman's recorded responses."""
         found = [(key, self._entries[namespace, key]) for key in self._keys.get(namespace, ())]
         found.sort(key=lambda pair: pair[1].version)
         return found
 
     def entries(self) -> list[tuple[str, str, StoredEntry]]:
+        """Return (namespace, key, entry) for all keys, in the order of their creation."""
         return [(namespace, key, entry) for (namespace, key), entry in self._entries.items()]
 
     # -- snapshots
@@ -127,7 +126,7 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
         return len(self._entries)
 
     def rows(self) -> tuple[list[tuple[Any, ...]], list[tuple[tuple[str, str], StoredEntry]]]:
-        """Return the state for a snapshot: a row for each namespace, and the immutable entries."""
+        """Return a snapshot's data: (path, description, owner, time) rows and ((namespace, key), entry) pairs."""
         return [(path, *namespace) for path, namespace in self._namespaces.items()], list(self._entries.items())
 
     def load(self, namespaces: Iterable[tuple[Any, ...]], entries: Iterable[tuple[Any, ...]]) -> None:

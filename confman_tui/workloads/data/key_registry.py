@@ -1,4 +1,4 @@
-"""The key registry: a JSON file of the seeded keys, as the stock ``locust`` command's users read it."""
+"""The key registry: a JSON file of the seeded keys, for running our Locust users under the stock ``locust`` command."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.core.text_encoding import decode_text
 
 Key = tuple[str, str]
+"""(namespace, key name)"""
 
 
 def write_registry(path: Path, keys: Iterable[Key]) -> None:
@@ -36,8 +37,7 @@ def write_registry(path: Path, keys: Iterable[Key]) -> None:
 
 
 def read_registry(path: Path) -> tuple[Key, ...]:
-    """Read a JSON list of ``{"namespace", "key"}`` objects or pairs. Raises UsageError if unreadable, invalid or
-    empty."""
+    """Read a JSON list of ``{"namespace", "key"}`` objects or pairs. Raises UsageError if it is unusable or empty."""
     try:
         entries: Any = json.loads(decode_text(path.read_bytes()))
     except OSError as error:

@@ -29,8 +29,7 @@ from confman_tui.core.processes import started_at
 from confman_tui.settings.tiers import case_collisions, owner_namespace
 
 _START_TIME_TOLERANCE_S: Final = 2.0
-"""Start times this close count as the same process: they have a resolution of 10 ms, and the wall clock may be
-adjusted."""
+"""Start times this close mean the same process: their resolution is 10 ms, and the wall clock may be adjusted."""
 _RELEASE_RETRY_FOR_S: Final = 3.0
 _RELEASE_TIMEOUT_S: Final = 5.0
 """How long to wait for a leader that accepts the request and never responds."""
@@ -51,7 +50,7 @@ class Owner:
     host: str
     pid: int
     started: float
-    """The process's start in epoch seconds, which tells it from a later process with the same pid; 0 if unknown."""
+    """The process's start time in epoch seconds, which guards against pid reuse; 0 if unknown."""
     since: str
     """When the program claimed the tier, in ISO 8601 with the time zone."""
 
@@ -113,12 +112,12 @@ def _tier_in_use_error(tier: str, owner: Owner | None) -> LeaseHeldError:
 class _FileLock:
     """A lock on this machine, held until `release` or the end of the process."""
 
-    def __init__(self, path: Path, handle: int) -> None:
+    def __init__(self, path: Path, fd: int) -> None:
         self._path = path
-        self._handle: int | None = handle
+        self._handle: int | None = fd
 
     @classmethod
-    def take(cls, path: Path, tier: str, owner: Owner) -> _FileLock:
+    def acquire(cls, path: Path, tier: str, owner: Owner) -> _FileLock:
         while True:
             handle = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
             try:
@@ -156,13 +155,11 @@ class Lease:
     async def acquire(
         cls, client: ClusterClient, leader_of: LeaderOf, nodes: Sequence[str], tier: str, folder: Path
     ) -> Lease:
-        """Claim a tier. Programs with the same ``nodes`` share a lock file in ``folder``, which must exist.
-
-        Raises LeaseHeldError if the tier is in use, and ClusterError if writes fail or the credentials are rejected.
-        """
+        """Claim a tier. Programs with the same ``nodes`` share a lock file in ``folder``, which must exist. Raises
+        LeaseHeldError if the tier is in use, and ClusterError if writes fail or the credentials are rejected."""
         me = Owner.this_program()
         cluster = blake2b("\n".join(sorted(nodes)).encode(), digest_size=8).hexdigest()
-        lock = _FileLock.take(folder / f"lease-{cluster}-{tier}.lock", tier, me)
+        lock = _FileLock.acquire(folder / f"lease-{cluster}-{tier}.lock", tier, me)
         lease = cls(tier, f"owner-{secrets.token_hex(6)}", lock)
         try:
             await lease._claim(client, LeaderRequests(leader_of), tier, me)
@@ -171,7 +168,7 @@ class Lease:
             raise
         return lease
 
-    async def _claim(self, client: ClusterClient, requests: LeaderRequests, tier: str, me: Owner) -> None:
+    async def _claim(self, client: ClusterClient, requests: LeaderRequests, tier: str, owner: Owner) -> None:
         space, key = self.namespace, self._key
         if client.system.facts.ignores_case:
             paths = [one.path for one in await requests.run_on_leader(client.list_namespaces)]
@@ -182,9 +179,11 @@ class Lease:
                     "it ignores case: rename it, or use another tier"
                 )
         await self._check_no_other_claims(client, requests, tier)
-        text = json.dumps(asdict(me))
+        text = json.dumps(asdict(owner))
         try:
-            await requests.run_on_leader(lambda leader: client.put_namespace(leader, space, f"in use by {me}", str(me)))
+            await requests.run_on_leader(
+                lambda leader: client.put_namespace(leader, space, f"in use by {owner}", str(owner))
+            )
             await requests.run_on_leader(lambda leader: client.put_entry(leader, space, key, text))
             # If two programs came this far at the same time, the one that wrote later sees the other here. If each sees
             # the other, both give up, which is better than both staying.
@@ -193,23 +192,23 @@ class Lease:
             stopped = isinstance(error, asyncio.CancelledError)
             with contextlib.suppress(ClusterError, TimeoutError):
                 async with asyncio.timeout(RELEASE_TIMEOUT_AFTER_STOP_S if stopped else _RELEASE_TIMEOUT_S):
-                    await self._withdraw(client, requests)
+                    await self._withdraw_claim(client, requests)
             raise
 
     async def _check_no_other_claims(self, client: ClusterClient, requests: LeaderRequests, tier: str) -> None:
-        for entry, owner in await requests.run_on_leader(lambda leader: _claims(client, leader, self.namespace)):
+        for entry, owner in await requests.run_on_leader(lambda leader: _list_claims(client, leader, self.namespace)):
             if entry.key == self._key:
                 continue
             # A claim of this same program is from before it lost the cluster; it holds the lock on this machine by now.
             if owner is None or not (owner.has_exited or owner.is_this_program):
                 raise _tier_in_use_error(tier, owner)
-            await self._delete(client, requests, entry.key)
+            await self._delete_claim(client, requests, entry.key)
 
-    async def _delete(self, client: ClusterClient, requests: LeaderRequests, key: str) -> None:
+    async def _delete_claim(self, client: ClusterClient, requests: LeaderRequests, key: str) -> None:
         await requests.run_on_leader(lambda leader: client.delete_entry(leader, self.namespace, key))
 
-    async def _withdraw(self, client: ClusterClient, requests: LeaderRequests) -> None:
-        await self._delete(client, requests, self._key)
+    async def _withdraw_claim(self, client: ClusterClient, requests: LeaderRequests) -> None:
+        await self._delete_claim(client, requests, self._key)
         if not await requests.run_on_leader(lambda leader: client.list_entries(leader, self.namespace)):
             await requests.run_on_leader(lambda leader: client.delete_namespace(leader, self.namespace))
 
@@ -219,7 +218,7 @@ class Lease:
         """Release the tier; return False on failure. A leftover claim blocks no later program on this machine."""
         try:
             async with asyncio.timeout(within_s):
-                await self._withdraw(client, LeaderRequests(leader_of, stall_timeout_s=_RELEASE_RETRY_FOR_S))
+                await self._withdraw_claim(client, LeaderRequests(leader_of, stall_timeout_s=_RELEASE_RETRY_FOR_S))
         except (ClusterError, TimeoutError):
             return False
         finally:
@@ -230,7 +229,7 @@ class Lease:
         self._lock.release()
 
 
-async def _claims(client: ClusterClient, node: str, namespace: str) -> list[tuple[Entry, Owner | None]]:
+async def _list_claims(client: ClusterClient, node: str, namespace: str) -> list[tuple[Entry, Owner | None]]:
     return [(entry, Owner.parse(entry.value)) for entry in await client.list_entries(node, namespace)]
 
 
@@ -238,7 +237,7 @@ async def owners(client: ClusterClient, node: str, tiers: Sequence[str]) -> dict
     """Return the current owner of each claimed tier. Programs on other machines are assumed to be running."""
     found: dict[str, Owner] = {}
     for tier in tiers:
-        for _, owner in await _claims(client, node, owner_namespace(tier)):
+        for _, owner in await _list_claims(client, node, owner_namespace(tier)):
             if owner is not None and not owner.has_exited and (tier not in found or found[tier].is_this_program):
                 found[tier] = owner
     return found

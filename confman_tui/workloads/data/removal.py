@@ -24,7 +24,7 @@ from confman_tui.workloads.data.lease import Owner, owners
 from confman_tui.workloads.streams.lease_registry import revoke_registered
 
 MAX_PASSES = 5
-"""How often a namespace is emptied again when late writes keep filling it."""
+"""The maximum number of attempts to empty a namespace that late writes keep filling."""
 _MAX_KEYS_DELETED_ONE_BY_ONE = 2
 _MAX_KEYS_PER_DELETE_BATCH = 100_000
 _MAX_DELETE_BATCHES = 100
@@ -50,9 +50,9 @@ class Survey:
     free: tuple[str, ...]
     """The benchmark's namespaces that no other program is known to use, sorted by name."""
     used: tuple[UsedTier, ...]
-    """Tiers in use by others. Namespaces of tiers claimed from another machine may also be in ``free``."""
+    """Tiers that other programs have claimed. If claimed from another machine, they may also count as unclaimed."""
     other_keys: int | None = None
-    """The number of other programs' keys, where they were counted."""
+    """The number of other programs' keys; None if they were not counted."""
 
 
 async def leftovers(client: ClusterClient, node: str, *, claimed_elsewhere: bool = True) -> tuple[str, ...]:
@@ -65,10 +65,10 @@ async def survey(
 ) -> Survey:
     """Find the benchmark's data on the cluster, and who uses it.
 
-    Namespaces used by this process count as free. ``bench-probe`` and ``bench-registers`` count once they have a key,
-    because keys can exist without their namespace. With ``claimed_elsewhere``, tiers claimed from another machine count
-    as free too; only the user can tell whether that program still runs. ``other_keys`` is counted if None.
-    """
+    This process's namespaces count as unclaimed. ``bench-probe`` and ``bench-registers`` are included if they have a
+    key, because keys can exist without their namespace. With ``claimed_elsewhere``, tiers claimed from another
+    machine count as unclaimed too: only the user knows whether that program still runs. ``other_keys``, the number of
+    other programs' keys, is queried if None."""
     paths = {namespace.path for namespace in await client.list_namespaces(node)}
     found = {path for path in paths if is_ours(path)}
     namesakes = {path.lower() for path in paths - found} if client.system.facts.ignores_case else set()
@@ -107,8 +107,7 @@ async def remove(
     progress: Progress,
     stop: asyncio.Event,
 ) -> None:
-    """Delete these namespaces with their keys, until ``stop`` is set. Late writes may refill them, so they are
-    rechecked.
+    """Delete these namespaces with their keys until ``stop`` is set, and recheck them for late writes.
 
     The shared ``bench-probe`` and ``bench-registers`` stay while another program uses another tier. Raises ValueError
     for a namespace that is not ours, and ClusterError if the cluster accepts no writes or other writes keep coming.
@@ -180,7 +179,7 @@ async def delete_entry(client: ClusterClient, requests: LeaderRequests, entry: E
 async def remove_keys(
     client: ClusterClient, leader_of: LeaderOf, namespace: str, to_delete: Callable[[str], bool], stop: asyncio.Event
 ) -> None:
-    """Delete the selected keys of a shared namespace until ``stop``. Raises ValueError (not ours) or ClusterError."""
+    """Run `delete_keys` until ``stop`` is set. Raises ClusterError, or ValueError if the namespace is not ours."""
     if not is_ours(namespace):
         raise ValueError(f"not this program's namespace: {namespace}")
     with contextlib.suppress(StoppedError):

@@ -16,13 +16,14 @@ _RETRY_S = 0.1
 
 
 async def removal_text(client: ClusterClient, view: ClusterView, namespaces: Collection[str]) -> str:
-    """Return ``removed`` if every member confirms the removal. Otherwise list the members on which the namespaces are
-    removed, still present and not checked."""
+    """Return ``removed`` if all members confirm the removal; else list them as removed, present or unchecked."""
     membership = view.membership
     members = [(member.name, member.endpoint) for member in membership.members]
     # In a split brain, an endpoint of the other half is in no member list.
     members += [(url, url) for url in view.responding if not (membership.member(url) or url in membership.proxies)]
-    gone = await asyncio.gather(*(_is_gone(client, view, endpoint, namespaces) for _, endpoint in members))
+    gone = await asyncio.gather(
+        *(_namespaces_removed_on(client, view, endpoint, namespaces) for _, endpoint in members)
+    )
     if all(gone):
         return "removed"
     states = {True: "removed on", False: "still present on", None: "not checked on"}
@@ -31,7 +32,7 @@ async def removal_text(client: ClusterClient, view: ClusterView, namespaces: Col
     return "; ".join(parts if names[True] else ["deleted through the leader", *parts])
 
 
-async def _is_gone(
+async def _namespaces_removed_on(
     client: ClusterClient, view: ClusterView, node: str | None, namespaces: Collection[str]
 ) -> bool | None:
     """Return whether a node has applied the deletion within `CHECK_WITHIN_S`; None if its data can't be read."""

@@ -1,5 +1,4 @@
-"""Seeds the benchmark's data, and restores the seeded state. Only our own namespaces (`is_ours`) are ever written
-to."""
+"""Seeds the benchmark's data, and restores the seeded state. Writes only to our own namespaces (`is_ours`)."""
 
 from __future__ import annotations
 
@@ -23,9 +22,9 @@ from confman_tui.workloads.keyspace import KeySpace
 SMALL_REQUEST_CONCURRENCY = 64
 """A leader replicates waiting requests together, so many small requests are sent at once."""
 _MAX_SMALL_REQUEST_BYTES = 16 * 1024
-"""A request is small if its values total at most this size. Many larger requests at once would delay the leader's
-heartbeats."""
-_EXTRA_KEYS_MARGIN_BEFORE_RESEED = 2
+"""The size limit of a small request's values. Many larger requests at once would delay the leader's heartbeats."""
+_RESEED_MARGIN_KEYS = 2
+"""A namespace is recreated instead of cleaned if its extra keys outnumber its seeded keys by more than this."""
 _STOP_GRACE_S = 0.4
 """How long restoring a namespace may continue after a stop."""
 
@@ -38,10 +37,8 @@ async def seed(
     progress: Progress,
     stop: asyncio.Event,
 ) -> tuple[Key, ...]:
-    """Write a tier's keys with their `seeded_value`, and return the keys written before ``stop`` was set.
-
-    Follows the leader through elections. Raises ClusterError if the cluster accepts no writes or rejects the API key.
-    """
+    """Write a tier's keys with their `seeded_value`, and return the keys written before ``stop`` was set. Follows the
+    leader through elections. Raises ClusterError if the cluster accepts no writes or rejects the API key."""
     requests = LeaderRequests(leader_of, stop)
     names = namespaces_of(tier)
     keys = [(name, key) for name in names for key in _random_keys(tier.keys_per_namespace)]
@@ -65,8 +62,7 @@ async def fill(
     progress: Progress,
     stop: asyncio.Event,
 ) -> tuple[Key, ...]:
-    """Seed ``count`` more keys, spread evenly over the namespaces, and return those written. Raises ValueError for a
-    namespace that is not the benchmark's."""
+    """Seed ``count`` more keys evenly over our namespaces (else ValueError), and return the keys written."""
     if not all(is_ours(name) for name in namespaces):
         raise ValueError("not this program's namespaces")
     requests = LeaderRequests(leader_of, stop)
@@ -82,7 +78,7 @@ async def seed_key_space(
     progress: Progress,
     stop: asyncio.Event,
 ) -> None:
-    """Write a workload's own keys, with value sizes drawn by their weights; otherwise like `seed`."""
+    """Seed a workload's keys like `seed`. ``sizes`` maps each value size in bytes to its weight in a random draw."""
     requests, done = LeaderRequests(leader_of, stop), 0
     by_size: dict[int, list[Key]] = {size: [] for size in sizes}
     # the same draw in every run, so that the popular keys have the same sizes
@@ -125,16 +121,16 @@ async def _write(
     requests: LeaderRequests,
     keys: Sequence[Key],
     value_bytes: int,
-    note: Callable[[Sequence[Key]], None] = lambda some: None,
+    on_written: Callable[[Sequence[Key]], None] = lambda written: None,
 ) -> None:
-    """Write each key's `seeded_value`, as many in a request as the system takes. Raises StoppedError."""
+    """Write each key's `seeded_value`, in the largest batches that the system accepts. Raises StoppedError."""
     size = client.batch_size(value_bytes)
 
     async def write(first: int) -> None:
         some = keys[first : first + size]
         entries = [Entry(*key, seeded_value(*key, value_bytes)) for key in some]
         await requests.run_on_leader(lambda leader: client.put_entries(leader, entries))
-        note(some)
+        on_written(some)
 
     small = size * value_bytes <= _MAX_SMALL_REQUEST_BYTES and not client.system.facts.connection_limit
     await requests.for_each(
@@ -183,41 +179,41 @@ async def reset_to_seeded(
 
 
 async def _reset_namespace(
-    client: ClusterClient, requests: LeaderRequests, name: str, seeded: set[str], value_bytes: int
+    client: ClusterClient, requests: LeaderRequests, namespace: str, seeded_keys: set[str], value_bytes: int
 ) -> None:
     async def delete(key: str) -> None:
-        await requests.run_on_leader(lambda leader: client.delete_entry(leader, name, key))
+        await requests.run_on_leader(lambda leader: client.delete_entry(leader, namespace, key))
 
     for _ in range(MAX_PASSES):
-        found = await requests.run_on_leader(lambda leader: _scan_namespace(client, leader, name, seeded))
-        missing = seeded - found.seeded
+        found = await requests.run_on_leader(lambda leader: _scan_namespace(client, leader, namespace, seeded_keys))
+        missing = seeded_keys - found.seeded_keys_found
         if not found.extra and not missing:
             return
         if client.key_by_key:
-            await delete_keys(client, requests, name, lambda key: key not in seeded)
-        elif len(found.extra) > len(seeded) + _EXTRA_KEYS_MARGIN_BEFORE_RESEED:
-            await requests.run_on_leader(lambda leader: client.delete_namespace(leader, name))
-            await requests.run_on_leader(lambda leader: client.put_namespace(leader, name))
-            missing = seeded
+            await delete_keys(client, requests, namespace, lambda key: key not in seeded_keys)
+        elif len(found.extra) > len(seeded_keys) + _RESEED_MARGIN_KEYS:
+            await requests.run_on_leader(lambda leader: client.delete_namespace(leader, namespace))
+            await requests.run_on_leader(lambda leader: client.put_namespace(leader, namespace))
+            missing = seeded_keys
         else:
             await requests.for_each(found.extra, delete, client.concurrency)
-        await _write(client, requests, [(name, key) for key in sorted(missing)], value_bytes)
-    raise ClusterError(f"the namespace {name} does not stay as it was seeded: something still writes to it")
+        await _write(client, requests, [(namespace, key) for key in sorted(missing)], value_bytes)
+    raise ClusterError(f"the namespace {namespace} does not stay as it was seeded: something still writes to it")
 
 
 @dataclass(frozen=True, slots=True)
 class _NamespaceContent:
-    seeded: set[str]
+    seeded_keys_found: set[str]
     extra: list[str]
-    """Other keys, only as many as are needed to choose how to reset the namespace."""
+    """Keys that were not seeded; only as many as are needed to choose how to reset the namespace."""
 
 
-async def _scan_namespace(client: ClusterClient, node: str, name: str, seeded: set[str]) -> _NamespaceContent:
+async def _scan_namespace(client: ClusterClient, node: str, namespace: str, seeded_keys: set[str]) -> _NamespaceContent:
     found = _NamespaceContent(set(), [])
-    async with contextlib.aclosing(client.each_entry(node, name, values=False)) as entries:
+    async with contextlib.aclosing(client.each_entry(node, namespace, values=False)) as entries:
         async for entry in entries:
-            if entry.key in seeded:
-                found.seeded.add(entry.key)
-            elif len(found.extra) <= len(seeded) + _EXTRA_KEYS_MARGIN_BEFORE_RESEED:
+            if entry.key in seeded_keys:
+                found.seeded_keys_found.add(entry.key)
+            elif len(found.extra) <= len(seeded_keys) + _RESEED_MARGIN_KEYS:
                 found.extra.append(entry.key)
     return found

@@ -22,7 +22,7 @@ DEFAULT_QUOTA = 2 * 1024**3
 """etcd's default, assumed for nodes that report their size but not their quota."""
 QUERY_TIMEOUT_S = 5.0
 _KEY_OVERHEAD_BYTES, _MAX_PAGE_SLACK_BYTES = 200, 4096
-"""An entry takes room for its key and revisions, and leaves up to a page of the store unused."""
+"""Each write also stores its key and revisions, and may leave up to one database page unused."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,11 +30,11 @@ class Space:
     """The free quota on the fullest node."""
 
     left: int | None = None
-    """In bytes; None: there is no limit, or it is not known."""
+    """None if there is no quota, or the quota is unknown."""
     limit: int | None = None
     """The database size that our writes stay below."""
     reclaimable: int = 0
-    """Bytes of the file that are not in use. They count against the quota until it is defragmented."""
+    """Unused bytes of the database file, which count against the quota until the file is defragmented."""
     assumed: bool = False
     """Whether no node reported its quota, so that `DEFAULT_QUOTA` or no limit is assumed."""
     read_on: frozenset[str] = field(default=frozenset(), compare=False)
@@ -42,7 +42,7 @@ class Space:
 
     @classmethod
     async def query(cls, client: ClusterClient, nodes: Iterable[str]) -> Space:
-        """Query the nodes' free space, if their system has a quota. A slow node does not hide the others."""
+        """Query the nodes' free space concurrently, if their system has a quota. Nodes that time out are ignored."""
         found: dict[str, Vitals] = {}
 
         async def ask(node: str) -> None:
@@ -77,7 +77,7 @@ class Space:
         return self.left is None or stored_bytes(entries, value_bytes) <= self.left
 
     def check(self, what: str, entries: float, value_bytes: int) -> None:
-        """Raise UsageError unless the entries fit; ``what`` names their writer in the message."""
+        """Raise UsageError unless this many writes fit into the quota; the message names ``what``."""
         self.check_bytes(what, stored_bytes(entries, value_bytes))
 
     def check_bytes(self, what: str, size: int) -> None:

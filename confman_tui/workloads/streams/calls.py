@@ -22,12 +22,12 @@ from confman_tui.systems.streams.interface import MALFORMED, Call, Response
 _T = TypeVar("_T")
 
 CONNECTIONS = 16
-"""Max requests in flight, besides the watches."""
+"""Open watches don't count toward this limit."""
 RETRY_S = 0.1
 
 
 def stream_connections(watchers: int, leases: int) -> int:
-    """Return how many connections to one node the streams may occupy, counting requests that hang after a timeout."""
+    """Return how many connections to one node watchers and leases may use, including timed-out requests."""
     return watchers + 2 * CONNECTIONS if watchers or leases else 0
 
 
@@ -38,8 +38,8 @@ async def sleep_unless(seconds: float, unless: asyncio.Event) -> None:
 
 
 async def send_call(client: ClusterClient, node: str, call: Call[_T], limit: int = bounds.MB) -> _T:
-    """Run a call, a generator that yields requests and receives their responses, against one node, and return its
-    result. ``limit`` is the size limit of a response in bytes. Raises ClusterError."""
+    """Run a `Call` (a generator that yields requests and is sent their responses) on one node, and return its result.
+    ``limit`` is the maximum size of a response in bytes. Raises ClusterError."""
     try:
         request = next(call)
         while True:
@@ -93,12 +93,12 @@ class Caller:
         return self.members[turn % len(self.members)]
 
     async def attempt(self, turn: int, call: Call[_T], timeout_s: float) -> Attempt[_T]:
-        """Try a call once on a member chosen by round robin. The wait for a free connection is not counted in the
-        attempt's duration."""
+        """Try a call once on ``member(turn)`` or the next usable member. Waiting for a connection is not timed."""
         async with self._request_slots:
             return await self.attempt_now(await self._wait_for_member(turn, timeout_s), call, timeout_s)
 
     async def attempt_now(self, node: str, call: Call[_T], timeout_s: float) -> Attempt[_T]:
+        """Try a call once on ``node``, without waiting for a free connection."""
         start, result = self.clock(), None
         try:
             async with asyncio.timeout(timeout_s):

@@ -1,5 +1,4 @@
-"""Stores the range of a run's lease IDs in a key before the leases are granted, so that cleanup finds exactly those
-leases, even after a crash."""
+"""Stores a run's range of lease IDs in a key before granting them, so that cleanup finds them even after a crash."""
 
 from __future__ import annotations
 
@@ -12,13 +11,12 @@ from confman_tui.systems.streams import STREAMS
 from confman_tui.workloads.streams.calls import CONNECTIONS, send_call
 
 KEY = "leases"
-"""The name of the key that holds the range. It is in the first of the run's namespaces."""
+"""The key, in the run's first namespace, that holds the range of lease IDs."""
 MAX_SERIALS = 999_999
 
 
 async def register(client: ClusterClient, node: str, namespace: str, run: int, serials: int) -> None:
-    """Record that the run with the ID ``run`` may grant leases with serial numbers below ``serials``. Raises
-    ClusterError."""
+    """Record that the run with the ID ``run`` may grant lease serial numbers below ``serials``. Raises ClusterError."""
     await client.put_entry(node, namespace, KEY, f"{run:016x}+{serials}")
 
 

@@ -1,4 +1,4 @@
-"""Keeps leases alive through faults, and replaces those that are lost."""
+"""A workload that holds leases (etcd leases, Consul sessions), renews them through faults, and replaces lost leases."""
 
 from __future__ import annotations
 
@@ -16,16 +16,15 @@ from confman_tui.workloads.streams.calls import RETRY_S, Caller, sleep_unless
 MAX_RENEWALS_PER_S = 300
 """The limit on renewals per second. All come from one process, which needs headroom to catch up after an election."""
 MIN_RENEWALS_PER_TTL = 3
-"""As in etcd's own client."""
+"""Each lease is renewed at least this often per TTL, as by etcd's own client."""
 _USUAL_RENEWALS_PER_S = 100
 _RENEW_TIMEOUT_S = 1.0
-"""The timeout of a renewal is short, because a follower whose leader is unresponsive would keep the request waiting for
-7 s."""
+"""Short, because a follower whose leader is unresponsive would keep a renewal waiting for 7 s."""
 _WRITE_TIMEOUT_S = 3.0
 
 
 class LeaseHolders:
-    """Runs a task for each lease that renews it, with one request at a time."""
+    """Runs one renewal task for each lease; each task sends one request at a time."""
 
     def __init__(self, caller: Caller, namespace: str, leases: int, ttl_s: int) -> None:
         self._caller, self._namespace, self._count, self._ttl_s = caller, namespace, leases, ttl_s
@@ -45,7 +44,7 @@ class LeaseHolders:
         async def grant_some() -> None:
             for holder in holders:
                 self._renewal_tasks.append(
-                    tasks.create_task(self._keep_alive(holder, await self._grant(holder, first=True)))
+                    tasks.create_task(self._keep_alive(holder, await self._grant(holder, skip_queue=True)))
                 )
 
         await asyncio.gather(*(grant_some() for _ in range(8)))
@@ -55,53 +54,55 @@ class LeaseHolders:
         self._finishing.set()
         await asyncio.gather(*self._renewal_tasks)
 
-    async def _keep_alive(self, holder: int, lease: GrantedLease) -> None:
-        await sleep_unless(self._interval_s * holder / self._count, self._finishing)
-        for turn in count(holder):
-            mark = FINAL if self._finishing.is_set() else 0
+    async def _keep_alive(self, holder_id: int, lease: GrantedLease) -> None:
+        await sleep_unless(self._interval_s * holder_id / self._count, self._finishing)
+        for turn in count(holder_id):
+            is_final = FINAL if self._finishing.is_set() else 0
             caller = self._caller
             renewal = await caller.attempt(turn, caller.system.renew(lease), _RENEW_TIMEOUT_S)
             ttl_s = renewal.result
-            caller.record(renewal.operation(Kind.LEASE_RENEW, holder, key=lease.id, value=mark, revision=ttl_s or 0))
+            caller.record(
+                renewal.operation(Kind.LEASE_RENEW, holder_id, key=lease.id, value=is_final, revision=ttl_s or 0)
+            )
             if ttl_s:
-                if mark:
+                if is_final:
                     return
                 await sleep_unless(renewal.start + self._interval_s - caller.clock(), self._finishing)
-            elif ttl_s == 0 and await self._is_gone(holder, lease, turn, mark):
-                if mark:
+            elif ttl_s == 0 and await self._confirm_lost(holder_id, lease, turn, is_final):
+                if is_final:
                     return
                 await sleep_unless(self._interval_s, self._finishing)
-                lease = await self._grant(holder)
+                lease = await self._grant(holder_id)
             else:
                 await self._back_off()
 
     async def _back_off(self) -> None:
         await asyncio.sleep(max(RETRY_S, self._count / MAX_RENEWALS_PER_S))
 
-    async def _is_gone(self, holder: int, lease: GrantedLease, turn: int, mark: int) -> bool:
+    async def _confirm_lost(self, holder_id: int, lease: GrantedLease, member_index: int, is_final: int) -> bool:
         """Confirm with a quorum that the lease is gone: a new leader may deny a lease that it has not loaded yet."""
         caller = self._caller
         call = caller.system.check(lease, f"{self._namespace}/lease-{lease.id}")
-        check = await caller.attempt(turn, call, _WRITE_TIMEOUT_S)
+        check = await caller.attempt(member_index, call, _WRITE_TIMEOUT_S)
         caller.record(
-            check.operation(Kind.LEASE_CHECK, holder, key=lease.id, value=mark, revision=int(check.result or 0))
+            check.operation(Kind.LEASE_CHECK, holder_id, key=lease.id, value=is_final, revision=int(check.result or 0))
         )
         return check.result not in (None, LeaseState.ALIVE)
 
-    async def _grant(self, holder: int, *, first: bool = False) -> GrantedLease:
-        caller, serial, turns = self._caller, await self._next_serial(), count(holder)
+    async def _grant(self, holder_id: int, *, skip_queue: bool = False) -> GrantedLease:
+        caller, serial, turns = self._caller, await self._next_lease_number(), count(holder_id)
         while True:
             call = caller.system.grant(self._run_id, serial, self._ttl_s)
-            if first:  # queueing behind the renewals of all earlier leases would make the start quadratic
-                grant, first = await caller.attempt_now(caller.member(next(turns)), call, _WRITE_TIMEOUT_S), False
+            if skip_queue:  # queueing behind the renewals of all earlier leases would make the start quadratic
+                grant, skip_queue = await caller.attempt_now(caller.member(next(turns)), call, _WRITE_TIMEOUT_S), False
             else:
                 grant = await caller.attempt(next(turns), call, _WRITE_TIMEOUT_S)
             if (lease := grant.result) is not None:
-                caller.record(grant.operation(Kind.LEASE_GRANT, holder, key=lease.id, revision=lease.ttl_s))
+                caller.record(grant.operation(Kind.LEASE_GRANT, holder_id, key=lease.id, revision=lease.ttl_s))
                 return lease
             await self._back_off()
 
-    async def _next_serial(self) -> int:
+    async def _next_lease_number(self) -> int:
         caller, serial, turns = self._caller, next(self._serials), count()
         async with self._registry_lock:
             while serial >= self._registered_serial_limit:

@@ -26,13 +26,12 @@ _FIRST_AND_LAST_PUT_TIMEOUT_S = 5.0
 _CATCH_UP_TIMEOUT_S = 3.0
 """How long a watcher may take to deliver the last write before it is moved to another member."""
 _RETRY_HOME_AFTER_S = 1.0
-"""How long a watcher stays with another member before it tries its own again."""
-_OPENS_PER_S = 200
+"""How long a watcher stays on another member before it retries its assigned member (`_Watcher.home`)."""
+_WATCHES_OPENED_PER_S = 200
 
 
 def writes_per_s(watchers: int) -> float:
-    """Return the rate of writes to the watched key. It falls as the number of watchers rises, so that their events
-    don't outweigh the main workload."""
+    """Return the write rate of the watched key: lower with more watchers, so that events don't dominate the load."""
     return min(20.0, max(1.0, 200 / watchers))
 
 
@@ -71,10 +70,10 @@ class Watchers:
         for number in range(self._count):
             self._watchers.append(_Watcher(number, self._caller.member(number), first - 1))
             tasks.create_task(self._watch(self._watchers[-1]))
-            await asyncio.sleep(1 / _OPENS_PER_S)
+            await asyncio.sleep(1 / _WATCHES_OPENED_PER_S)
         while await self._wait_for_revision(first):
             pass
-        self._writers = [tasks.create_task(self._write(number)) for number in range(self._writer_count)]
+        self._writers = [tasks.create_task(self._write_loop(number)) for number in range(self._writer_count)]
 
     async def finish(self) -> None:
         """Write once more, and wait until every watcher has seen that write, so that no earlier event is in transit."""
@@ -84,11 +83,11 @@ class Watchers:
         while behind := await self._wait_for_revision(last):
             for watcher in behind:
                 if watcher.deadline is not None and not watcher.deadline.expired():
-                    self._record(watcher, WriteOutcome.UNKNOWN, watcher.last_revision)
+                    self._record_watch_open(watcher, WriteOutcome.UNKNOWN, watcher.last_revision)
                     watcher.deadline.reschedule(0)
 
     async def _wait_for_revision(self, revision: int) -> list[_Watcher]:
-        """Return the watchers that don't reach a revision within `_CATCH_UP_TIMEOUT_S`."""
+        """Wait up to `_CATCH_UP_TIMEOUT_S` for all watchers to see ``revision``; return the watchers still behind."""
         behind = self._watchers
         for _ in range(round(_CATCH_UP_TIMEOUT_S / RETRY_S)):
             await asyncio.sleep(RETRY_S)
@@ -96,17 +95,17 @@ class Watchers:
                 break
         return behind
 
-    async def _write(self, writer: int) -> None:
+    async def _write_loop(self, writer_index: int) -> None:
         clock, step = self._caller.clock, 1 / writes_per_s(self._count)
-        due, period = clock() + writer * step, self._writer_count * step
-        for turn in count(writer):
+        due, period = clock() + writer_index * step, self._writer_count * step
+        for turn in count(writer_index):
             await sleep_unless(due - clock(), self._finishing)
             if self._finishing.is_set():
                 return
             await self._put(turn, 0, _PUT_TIMEOUT_S)
             due += period * (1 + max(0.0, clock() - due) // period)
 
-    async def _put(self, turn: int, mark: int, timeout_s: float) -> int:
+    async def _put(self, member_index: int, is_final: int, timeout_s: float) -> int:
         caller, number = self._caller, len(self._sent_at)
         self._sent_at.append(0.0)
 
@@ -115,30 +114,30 @@ class Watchers:
             return (yield from caller.system.put(self._key, number))
 
         if caller.system.limits_connections:
-            put = await caller.attempt(turn, call(), timeout_s)
+            put = await caller.attempt(member_index, call(), timeout_s)
         else:
-            put = await caller.attempt_now(caller.member(turn), call(), timeout_s)
-        caller.record(put.operation(Kind.WATCH_PUT, mark, value=number, revision=put.result or 0))
+            put = await caller.attempt_now(caller.member(member_index), call(), timeout_s)
+        caller.record(put.operation(Kind.WATCH_PUT, is_final, value=number, revision=put.result or 0))
         return put.result or 0
 
-    async def _put_until_acknowledged(self, mark: int) -> int:
+    async def _put_until_acknowledged(self, is_final: int) -> int:
         turns = count()
         while True:
-            if revision := await self._put(next(turns), mark, _FIRST_AND_LAST_PUT_TIMEOUT_S):
+            if revision := await self._put(next(turns), is_final, _FIRST_AND_LAST_PUT_TIMEOUT_S):
                 return revision
             await asyncio.sleep(RETRY_S)
 
     async def _watch(self, watcher: _Watcher) -> None:
         watcher.node = watcher.home
         for turn in count(watcher.number):
-            self._record(watcher, WriteOutcome.ACKNOWLEDGED, watcher.last_revision)
+            self._record_watch_open(watcher, WriteOutcome.ACKNOWLEDGED, watcher.last_revision)
             try:
                 async with asyncio.timeout(None) as watcher.deadline:
                     await self._record_events(watcher)
             except (ClusterError, TimeoutError, *MALFORMED) as error:
                 watcher.deadline = None
                 self._caller.error = str(error) if isinstance(error, ClusterError) else f"no events from {watcher.node}"
-                await asyncio.sleep(max(RETRY_S, watcher.number / _OPENS_PER_S))
+                await asyncio.sleep(max(RETRY_S, watcher.number / _WATCHES_OPENED_PER_S))
                 others = [node for node in self._caller.members if node != watcher.node] or [watcher.node]
                 watcher.node = others[turn % len(others)]
             else:
@@ -147,7 +146,7 @@ class Watchers:
     async def _record_events(self, watcher: _Watcher) -> None:
         """Record events until the watcher can return to its own member. Raises ClusterError when the watch ends."""
         caller, opened = self._caller, self._caller.clock()
-        async with aclosing(self._messages(watcher)) as messages:
+        async with aclosing(self._stream_changes(watcher)) as messages:
             async for changes in messages:
                 now = caller.clock()
                 for revision, number in changes.events:
@@ -157,7 +156,7 @@ class Watchers:
                     caller.record(Operation(Kind.WATCH_EVENT, "", "", *event))
                     watcher.last_revision = max(watcher.last_revision, revision)
                 if changes.compacted > watcher.last_revision + 1:
-                    self._record(watcher, WriteOutcome.CONFLICT, changes.compacted - 1)
+                    self._record_watch_open(watcher, WriteOutcome.CONFLICT, changes.compacted - 1)
                     watcher.last_revision = changes.compacted - 1
                 if changes.error:
                     raise ClusterError(f"{watcher.node}: {changes.error}")
@@ -166,7 +165,7 @@ class Watchers:
                     return
         raise ClusterError(f"{watcher.node} closed the watch")
 
-    async def _messages(self, watcher: _Watcher) -> AsyncGenerator[Changes]:
+    async def _stream_changes(self, watcher: _Watcher) -> AsyncGenerator[Changes]:
         system = self._caller.system
         while not system.every_event:
             request = system.watch(self._key, watcher.last_revision, self._consistency)
@@ -182,7 +181,7 @@ class Watchers:
             async for line in lines:
                 yield system.changes(Response(200, line))
 
-    def _record(self, watcher: _Watcher, outcome: WriteOutcome, revision: int) -> None:
+    def _record_watch_open(self, watcher: _Watcher, outcome: WriteOutcome, revision: int) -> None:
         now = self._caller.clock()
         fields = (watcher.last_revision, now, now, watcher.node, outcome, None, watcher.number, revision)
         self._caller.record(Operation(Kind.WATCH_OPEN, "", "", *fields))
