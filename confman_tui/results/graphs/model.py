@@ -14,14 +14,14 @@ Point = tuple[float, float]
 
 
 class AxisUnit(StrEnum):
-    """The unit of an axis without ticks of its own."""
+    """The unit of an axis, which decides how generated tick labels are formatted."""
 
     NUMBER = ""
     PER_SECOND = "req/s"
     PER_CENT = "%"
     MILLISECONDS = "ms"
     SECONDS = "s"
-    """Since the run's start; graphs with this unit are zoomed together."""
+    """Seconds since the run's start; graphs with this unit are zoomed together."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,10 +34,10 @@ class Axis:
     """(value, label) pairs; if empty, round values are chosen."""
 
     @classmethod
-    def up_to(cls, highest: float, ticks: int = 4, unit: AxisUnit = AxisUnit.NUMBER) -> Axis:
+    def up_to(cls, highest: float, max_ticks: int = 4, unit: AxisUnit = AxisUnit.NUMBER) -> Axis:
         """Return a linear axis from 0 to a round value of at least ``highest``."""
         highest = highest if highest > 0 and math.isfinite(highest) else 1.0
-        step = nice_step(highest, ticks)
+        step = nice_step(highest, max_ticks)
         return cls(0.0, math.ceil(highest / step - 1e-9) * step, unit=unit)
 
     @classmethod
@@ -56,7 +56,8 @@ class Axis:
         return min(max(place, 0.0), 1.0)
 
     def ticks(self, max_ticks: int, *, horizontal: bool = False) -> list[tuple[float, str]]:
-        """Return the fixed (value, label) ticks or up to ``max_ticks`` + 1 round ones; ``horizontal`` adds a unit."""
+        """Return (value, label) ticks: `fixed_ticks`, or else up to ``max_ticks`` + 1 round values. On a ``horizontal``
+        axis, millisecond labels include their unit."""
         if self.fixed_ticks:
             return list(self.fixed_ticks)
         label = milliseconds_label if self.unit is AxisUnit.MILLISECONDS else rate_label
@@ -79,8 +80,7 @@ class Line:
     points: Sequence[Point | None]
     """The points in order of x. None interrupts the line."""
     kind: Literal["line", "area", "dots", "ranges", "bars"] = "line"
-    """How the points are drawn. ``ranges`` takes pairs of points with the same x, ``bars`` pairs of opposite
-    corners."""
+    """How the points are drawn. ``ranges`` takes pairs of points with one x, ``bars`` pairs of opposite corners."""
     floor: Sequence[Point] = ()
     """The lower edge of an area. If it is empty, the area reaches down to the x axis."""
     tips: Sequence[str] = ()
@@ -96,14 +96,13 @@ class Mark:
     role: str
     end: float | None = None
     shorter: tuple[str, ...] = ()
-    """Texts to use where ``text`` does not fit."""
+    """Shorter labels to use where ``text`` does not fit."""
 
 
 @dataclass(frozen=True, slots=True)
 class Graph:
     title: str
     about: str
-    """The caption, which explains the units and what a point means."""
     x: Axis
     y: Axis
     lines: tuple[Line, ...]
@@ -117,4 +116,5 @@ class Graph:
 
     @property
     def legend(self) -> tuple[tuple[str, str], ...]:
+        """The (colour key, name) of each named line."""
         return tuple((line.role, line.name) for line in self.lines if line.name)

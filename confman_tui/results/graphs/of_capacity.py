@@ -11,10 +11,10 @@ from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark
 from confman_tui.results.model import RunSeries, ScenarioResult
 
 
-def capacity_graphs(series: RunSeries, found: Capacity) -> list[Graph]:
+def capacity_graphs(series: RunSeries, capacity: Capacity) -> list[Graph]:
     """Return graphs with one point per offered rate, the median of its trials. The list is empty without trials."""
     by_rate = defaultdict[int, list[ScenarioResult]](list)
-    for point, trial in zip(series.points, found.trials, strict=False):
+    for point, trial in zip(series.points, capacity.trials, strict=False):
         if trial.outcome is not TrialOutcome.VOID:
             by_rate[trial.rate] += [result for result in point.results if result.thresholds]
     if not any(by_rate.values()):
@@ -24,24 +24,22 @@ def capacity_graphs(series: RunSeries, found: Capacity) -> list[Graph]:
         scale = 1000 if unit is AxisUnit.MILLISECONDS else 1
         known = {rate: [one for one in map(value, results) if one is not None] for rate, results in by_rate.items()}
         points = [(float(rate), median(values) / scale) for rate, values in sorted(known.items()) if values]
-        return Line(role, name, points, tips=[f"{x:,.0f} {found.unit}: {name} {y:,.1f} {unit}" for x, y in points])
+        return Line(role, name, points, tips=[f"{x:,.0f} {capacity.unit}: {name} {y:,.1f} {unit}" for x, y in points])
 
     x = Axis.up_to(max(by_rate), unit=AxisUnit.PER_SECOND)
     limit_ms = next(filter(None, by_rate.values()))[0].thresholds[0].limit / 1000
     latencies = (
         Line("asked", "threshold", [(0.0, limit_ms), (x.high, limit_ms)]),
         line("p50", "p50", lambda result: result.outcome.p50_us, AxisUnit.MILLISECONDS),
-        line(
-            "p99", found.objective.partition(" <")[0], lambda result: result.thresholds[0].value, AxisUnit.MILLISECONDS
-        ),
+        line("p99", capacity.objective.partition(" <")[0], lambda run: run.thresholds[0].value, AxisUnit.MILLISECONDS),
     )
     rates = (
         Line("asked", "offered", [(0.0, 0.0), (x.high, x.high)]),
         line("ok", "successful", lambda result: result.outcome.rps, AxisUnit.PER_SECOND),
     )
-    marks = () if found.rps is None else (Mark(found.rps, f"{found.rps:,}", "knee"),)
+    marks = () if capacity.rps is None else (Mark(capacity.rps, f"{capacity.rps:,}", "knee"),)
     y = Axis.log_around([point[1] for one in latencies for point in one.points if point])
     return [
-        Graph(f"Latency by offered {found.unit}", "Milliseconds (logarithmic).", x, y, latencies, marks),
-        Graph(f"Throughput by offered {found.unit}", "Successful requests per second.", x, x, rates, marks),
+        Graph(f"Latency by offered {capacity.unit}", "Milliseconds (logarithmic).", x, y, latencies, marks),
+        Graph(f"Throughput by offered {capacity.unit}", "Successful requests per second.", x, x, rates, marks),
     ]

@@ -32,12 +32,13 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
     return [*bars, *filter(None, (percentile_graph(latencies), histogram_graph(latencies, bins)))]
 
 
-def _bar_graph(compared: MetricComparison, sides: list[tuple[str, str, Side]]) -> Graph:
-    metric, unit, counted = compared.metric, DISPLAY_UNITS[compared.metric.unit], sides[0][2].sample_kind
+def _bar_graph(comparison: MetricComparison, sides: list[tuple[str, str, Side]]) -> Graph:
+    """Plot one metric with a bar per run. ``sides`` has the (colour key, legend name, runs) of old and new."""
+    metric, unit, counted = comparison.metric, DISPLAY_UNITS[comparison.metric.unit], sides[0][2].sample_kind
     scale = 1000 if metric.unit is ComparisonUnit.MICROSECONDS else 1
     average = "mean" if metric.method is SignificanceTest.WELCH else "median"
     lines, ticks, left = [], [], 0.5
-    each = zip(sides, (compared.old_values, compared.new_values), (compared.old, compared.new), strict=True)
+    each = zip(sides, (comparison.old_values, comparison.new_values), (comparison.old, comparison.new), strict=True)
     for (role, name, _), values, middle in each:
         corners = [
             corner
@@ -49,13 +50,14 @@ def _bar_graph(compared: MetricComparison, sides: list[tuple[str, str, Side]]) -
         )
         ticks.append((left + len(values) / 2, f"{average} {format_value(middle, metric.unit)} {unit}"))
         left += len(values) + 1
-    y = Axis.up_to(max(*compared.old_values, *compared.new_values, 0.0) / scale, 3)
+    y = Axis.up_to(max(*comparison.old_values, *comparison.new_values, 0.0) / scale, 3)
     title = f"{metric.label if metric.label.startswith('p') else metric.label.capitalize()} by {counted} ({unit})"
     about = f"{'Higher' if metric.more_is_better else 'Lower'} is better."
     return Graph(title, about, Axis(0.0, left - 0.5, fixed_ticks=tuple(ticks)), y, tuple(lines))
 
 
 def _merged_histogram(side: Side) -> dict[int, int]:
+    """Return the request counts of all runs of one side, keyed by latency in µs."""
     return dict(
         sorted(sum((Counter(Latencies.read(text).buckets) for text in side.histograms), Counter[int]()).items())
     )

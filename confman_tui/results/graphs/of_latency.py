@@ -28,7 +28,7 @@ def percentile_graph(runs: Sequence[Latencies]) -> Graph | None:
     x = Axis(0.0, end, fixed_ticks=tuple((place, name) for name, place in places.items() if place < end * 0.98))
     lines = []
     for run in runs:
-        lines.append(Line(run.role, run.name, _step_curve(run, x, y)))
+        lines.append(Line(run.role, run.name, _percentile_step_curve(run, x, y)))
         known = {name: percent for name, percent in PERCENTILES.items() if not percentile_is_max(percent, run.total)}
         found = dict(zip(known, nearest_ranks(run.buckets, known.values()), strict=True))
         points = [(-math.log10(1 - known[name] / 100), us / 1000) for name, us in found.items()]
@@ -38,7 +38,7 @@ def percentile_graph(runs: Sequence[Latencies]) -> Graph | None:
     return Graph("Latency by percentile", about, x, y, tuple(lines))
 
 
-def _step_curve(run: Latencies, x: Axis, y: Axis) -> list[Point]:
+def _percentile_step_curve(run: Latencies, x: Axis, y: Axis) -> list[Point]:
     points: list[Point] = []
     last = (-1.0, -1.0)
     start, total = 0, run.total

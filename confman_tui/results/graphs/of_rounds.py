@@ -1,4 +1,4 @@
-"""The small graphs of a drill's rounds."""
+"""Builds a small graph of write throughput for each round of an election drill."""
 
 from collections.abc import Sequence
 from math import ceil, floor

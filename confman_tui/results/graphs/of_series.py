@@ -14,7 +14,7 @@ from confman_tui.results.tables.series_table import slope_text, step_value_text
 
 _AXIS_MARGIN = 0.04
 """The share of the axis that is left free at each end."""
-_LATENCIES = (("p50", "p50_us"), ("p99", "p99_us"), ("max", "max_us"))
+_LATENCY_LABELS_AND_FIELDS = (("p50", "p50_us"), ("p99", "p99_us"), ("max", "max_us"))
 
 
 def series_graphs(series: RunSeries) -> list[Graph]:
@@ -26,7 +26,7 @@ def series_graphs(series: RunSeries) -> list[Graph]:
         return [graph for name in series.scenarios if (graph := _latency_by_key_count(series, name)) is not None]
     name = series.scenarios[0]
     rates = _metric_lines(series, name, (("ok", "rps"),))
-    latencies = _metric_lines(series, name, _LATENCIES)
+    latencies = _metric_lines(series, name, _LATENCY_LABELS_AND_FIELDS)
     knee = knee_of(series)
     label = "" if knee is None else value_label(series.kind, knee.value)
     marks = () if knee is None else (Mark(knee.value, f"knee {label}", "knee", shorter=(label,)),)
@@ -47,19 +47,19 @@ def series_graphs(series: RunSeries) -> list[Graph]:
     return found
 
 
-def _latency_by_key_count(series: RunSeries, name: str) -> Graph | None:
-    lines = _metric_lines(series, name, _LATENCIES[:2])
+def _latency_by_key_count(series: RunSeries, scenario: str) -> Graph | None:
+    lines = _metric_lines(series, scenario, _LATENCY_LABELS_AND_FIELDS[:2])
     if not lines:
         return None
-    axis, fitted = _x_axis(series), slope_of(series, name)
+    axis, fitted = _x_axis(series), slope_of(series, scenario)
     if fitted is not None:
-        sizes = [size for size, _ in _steps(series, name)]
+        sizes = [size for size, _ in _step_results(series, scenario)]
         ends = [
             (float(size), max(fitted.intercept + fitted.slope * size / 1000, 0.0)) for size in (min(sizes), max(sizes))
         ]
         lines = (*lines, Line("fit", f"{slope_text(fitted)} ms per 1,000 keys", ends))
     about = "Milliseconds by number of keys in the cluster."
-    return Graph(f"{name}: latency", about, axis, Axis.up_to(_y_limit(lines), unit=AxisUnit.MILLISECONDS), lines)
+    return Graph(f"{scenario}: latency", about, axis, Axis.up_to(_y_limit(lines), unit=AxisUnit.MILLISECONDS), lines)
 
 
 def value_label(kind: SeriesKind, value: int) -> str:
@@ -68,13 +68,13 @@ def value_label(kind: SeriesKind, value: int) -> str:
     return f"{value / 1000:.1f}".removesuffix(".0") + "k" if value >= 1000 else str(value)
 
 
-def _steps(series: RunSeries, name: str) -> list[tuple[int, ScenarioResult]]:
-    """Return (x, result) of each step; in a sweep, x is the actual number of keys."""
+def _step_results(series: RunSeries, scenario: str) -> list[tuple[int, ScenarioResult]]:
+    """Return (x, result) of each step: x is the varied parameter's value or, in a key-count sweep, the actual count."""
     return [
         (result.entries_before if series.kind is SeriesKind.ENTRIES else point.value, result)
         for point in series.points
         for result in point.results
-        if name in (result.name, result.catalogue_name)
+        if scenario in (result.name, result.catalogue_name)
     ]
 
 
@@ -97,13 +97,14 @@ def _y_limit(lines: Sequence[Line]) -> float:
     return max(line, min(ranges, 1.4 * line))
 
 
-def _metric_lines(series: RunSeries, name: str, measures: Sequence[tuple[str, str]]) -> tuple[Line, ...]:
+def _metric_lines(series: RunSeries, scenario: str, metrics: Sequence[tuple[str, str]]) -> tuple[Line, ...]:
+    """Return a line of medians, and confidence intervals, for each (colour key, field name) in ``metrics``."""
     found: list[Line] = []
-    for role, measure in measures:
+    for role, measure in metrics:
         points: list[Point] = []
         ranges: list[Point] = []
         tips, by = [], 1.0 if measure == "rps" else 1000.0
-        for place, result in _steps(series, name):
+        for place, result in _step_results(series, scenario):
             value, spread = median_of(result, measure), spreads(result).get(measure)
             if value is None:
                 continue

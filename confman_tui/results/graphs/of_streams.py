@@ -17,19 +17,19 @@ class StreamView:
 
     title: str
     about: str
-    """The caption of the graph."""
     latencies: Callable[[StreamSample], Mapping[str, float]]
     """Returns a sample's maximum latency in ms for each node."""
     status: Callable[[StreamSample], str]
     """Returns a short status text; empty if the sample has nothing for this graph."""
 
     def lines(
-        self, samples: Sequence[StreamSample], origin: float, name: Callable[[str], str], roles: Sequence[str]
+        self, samples: Sequence[StreamSample], origin: float, name_of: Callable[[str], str], roles: Sequence[str]
     ) -> list[Line]:
-        """Return a latency line (ms) per member, with gaps where it delivered nothing. ``roles`` give the colours."""
+        """Return a latency line (ms) per node, with gaps where the node has no samples. x is in seconds from the epoch
+        time ``origin``; ``name_of`` gives a node's display name, and ``roles`` are the lines' colour keys."""
 
         def line(node: str, role: str) -> Line:
-            return Line(role, name(node), points_of(samples, origin, lambda one: self.latencies(one).get(node)))
+            return Line(role, name_of(node), points_of(samples, origin, lambda one: self.latencies(one).get(node)))
 
         return list(map(line, sorted({node for one in samples for node in self.latencies(one)}), cycle(roles)))
 

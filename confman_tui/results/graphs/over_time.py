@@ -9,7 +9,7 @@ from confman_tui.load.run_model import CAUSE_TEXT, Cause
 from confman_tui.results.graphs.model import Line, Point
 
 MAX_GAP_S = 0.5
-"""A line is interrupted between samples that are further apart."""
+"""A line is interrupted between samples that are more than this many seconds apart."""
 
 
 class Seconds(Protocol):
@@ -32,7 +32,7 @@ _S = TypeVar("_S", bound=Seconds)
 
 
 def points_of(
-    seconds: Sequence[_S], origin: float, value: Callable[[_S], float | None], *, edges: bool = False
+    samples: Sequence[_S], origin: float, value: Callable[[_S], float | None], *, edges: bool = False
 ) -> list[Point | None]:
     """Return a point in the middle of each sample, in seconds from ``origin``. None interrupts the line at missing
     values and between scenarios. With ``edges``, the line extends to the start and end of the samples at each
@@ -40,7 +40,7 @@ def points_of(
     separate horizontal segment, since a slope would show values that were not measured."""
     points: list[Point | None] = []
     last: _S | None = None
-    for one in seconds:
+    for one in samples:
         y, start, end, level = value(one), one.start - origin, one.end - origin, edges or one.covers_stall
         if y is not None:
             if last is None or _needs_gap(last, one) or (edges and (value(last) == 0) is not (y == 0)):
@@ -52,26 +52,27 @@ def points_of(
     return points[1:]
 
 
-def _needs_gap(last: Seconds, one: Seconds) -> bool:
-    other = getattr(one, "scenario", None) != getattr(last, "scenario", None)
-    return other or one.start - last.end > MAX_GAP_S or last.covers_stall or one.covers_stall
+def _needs_gap(previous: Seconds, sample: Seconds) -> bool:
+    other = getattr(sample, "scenario", None) != getattr(previous, "scenario", None)
+    return other or sample.start - previous.end > MAX_GAP_S or previous.covers_stall or sample.covers_stall
 
 
-def latency_lines(seconds: Sequence[Seconds], origin: float) -> list[Line]:
+def latency_lines(samples: Sequence[Seconds], origin: float) -> list[Line]:
     """Return lines of the percentiles and dots for the maximum, in ms; the highest come last, so peaks stay visible."""
 
     def line(name: str) -> Line:
-        points = points_of(seconds, origin, lambda one: (us := getattr(one, f"{name}_us")) and us / 1000)
+        points = points_of(samples, origin, lambda one: (us := getattr(one, f"{name}_us")) and us / 1000)
         return Line(name, name, points, "dots" if name == "max" else "line")
 
     return [line(name) for name in ("p50", "p95", "p99", "max")]
 
 
 def failure_lines(
-    seconds: Sequence[_S], origin: float, rates: Callable[[_S], Mapping[Cause, float]]
+    samples: Sequence[_S], origin: float, rates: Callable[[_S], Mapping[Cause, float]]
 ) -> dict[Cause, Line]:
+    """Return stacked bars of failures per second by cause; x is in seconds from the epoch time ``origin``."""
     bars: dict[Cause, list[Point]] = {cause: [] for cause in Cause}
-    for one in seconds:
+    for one in samples:
         below, failed = 0.0, rates(one)
         for cause in filter(failed.get, bars):
             bars[cause] += (one.start - origin, below), (one.end - origin, below + failed[cause])

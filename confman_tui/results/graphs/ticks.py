@@ -25,7 +25,7 @@ def log_ceil(value: float) -> float:
 
 
 def log_ticks(low: float, high: float, max_ticks: int) -> list[float]:
-    """Return round ticks for a logarithmic axis: 1, 2 and 5 of each decade, or fewer if there is no room."""
+    """Return ticks for a logarithmic axis at 1, 2 and 5 of each decade, thinned out to fit ``max_ticks``."""
     first, last = math.floor(math.log10(low)), math.ceil(math.log10(high))
     for factors in ((1, 2, 5), (1, 3), (1,)):
         ticks = [

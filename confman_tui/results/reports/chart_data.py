@@ -21,7 +21,7 @@ from confman_tui.results.timeline.track import Track, V
 _INCIDENT_LOOKBACK_S = 1.0
 """Incidents up to this long before the first sample are shown, since an outage may begin before the load."""
 MAX_ROWS_DRAWN = 900
-"""The most samples drawn, about one per pixel. In longer runs, several seconds are merged into one point."""
+"""The maximum number of samples drawn, about one per pixel. In longer runs, several seconds are merged."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,7 +31,7 @@ class Span:
     start_s: float
     end_s: float
     kind: str
-    """The CSS class for what it shows: ``node-1``, ``state-leader``, ``no-leader``, ``no-writes``."""
+    """The CSS class that selects the colour: ``node-1``, ``state-leader``, ``no-leader``, ``no-writes``."""
     label: str
     tip: str
 
@@ -56,22 +56,20 @@ class TimeChartData:
     row_s: float
     lanes: tuple[Lane, ...]
     gaps: tuple[Span, ...]
-    """Periods of write downtime."""
     flags: tuple[Mark, ...]
     """The incidents, as labelled vertical lines whose `Mark.role` is an `IncidentKind`."""
     warmup_s: float
     streams: tuple[StreamSample, ...] = ()
     """The per-second samples of watch events and lease renewals."""
     name: NodeNamer = node_display_name
-    """Returns the display name for a node's endpoint."""
 
 
 def time_chart_data(
-    timeline: Timeline, events: RunTimeline, outages: Sequence[Outage], happened: Sequence[Incident]
+    timeline: Timeline, events: RunTimeline, outages: Sequence[Outage], incidents: Sequence[Incident]
 ) -> TimeChartData | None:
     """Build the chart data; None if no times are known. Without events, node states come from the per-second rows."""
     rows = timeline.rows
-    roles = events.roles if events.roles.nodes else _roles_from_rows(rows)
+    roles = events.roles if events.roles.nodes else _raft_roles_from_rows(rows)
     origin, end = (rows[0].at, rows[-1].end) if rows else (events.watched.began, roles.known_until)
     if origin is None or end is None or end <= origin:
         return None
@@ -85,23 +83,23 @@ def time_chart_data(
         length_s=end - origin,
         rows=rows if step == 1 else tuple(merge_rows(rows[at : at + step]) for at in range(0, len(rows), step)),
         row_s=step,
-        lanes=(*_lanes(roles, origin, end, events.member_name), *writes),
+        lanes=(*_leader_term_and_node_lanes(roles, origin, end, events.member_name), *writes),
         gaps=gaps,
-        flags=tuple(Mark(one.at - origin, one_line(one.text, 200), one.kind) for one in happened if one.at > since),
+        flags=tuple(Mark(one.at - origin, one_line(one.text, 200), one.kind) for one in incidents if one.at > since),
         warmup_s=sum(row.seconds for row in rows if row.warmup),
         streams=tuple(events.streams),
         name=events.member_name,
     )
 
 
-def _roles_from_rows(rows: Sequence[TimelineRow]) -> Roles:
+def _raft_roles_from_rows(rows: Sequence[TimelineRow]) -> Roles:
     roles = Roles()
     for row in rows:
         roles.update(ClusterView(row.at, tuple(starmap(NodeView, row.states.items())), row.leader, row.term))
     return roles
 
 
-def _lanes(roles: Roles, origin: float, end: float, name_of: NodeNamer) -> Iterator[Lane]:
+def _leader_term_and_node_lanes(roles: Roles, origin: float, end: float, name_of: NodeNamer) -> Iterator[Lane]:
     names = [name_of(node) for node in roles.nodes]
 
     def lane(name: str, track: Track[V], shown: Callable[[V], tuple[str, str, str]]) -> Lane:
@@ -127,5 +125,5 @@ def _downtime_span(outage: Outage, origin: float, end: float, name: NodeNamer) -
     return Span(start_s, end_s, "no-writes", f"{outage.seconds:.2f} s", one_line(outage_text(outage, name), 200))
 
 
-def node_css_class(name: str, nodes: Sequence[str]) -> str:
-    return f"node-{nodes.index(name)}" if name in nodes else "node-other"
+def node_css_class(name: str, all_names: Sequence[str]) -> str:
+    return f"node-{all_names.index(name)}" if name in all_names else "node-other"

@@ -24,16 +24,16 @@ from confman_tui.results.store.run_store import RunStore
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import PROGRAM, REPORT
 
-_MAX_RUNS = 20
-STDOUT = Path("-")
+_MAX_RUNS_PER_REPORT = 20
+STDOUT_PATH = Path("-")
 
 
 def run_report(settings: Settings) -> tuple[str, int]:
     """Return the text for stdout (the report, or its path if saved) and the exit code. Raises UsageError."""
     if not settings.words:
         raise UsageError(f"{PROGRAM} {REPORT} takes runs (an ID, `latest` or a directory each), or two labels as A..B")
-    if len(settings.words) > _MAX_RUNS:
-        raise UsageError(f"{PROGRAM} {REPORT} takes at most {_MAX_RUNS} runs, not {len(settings.words)}")
+    if len(settings.words) > _MAX_RUNS_PER_REPORT:
+        raise UsageError(f"{PROGRAM} {REPORT} takes at most {_MAX_RUNS_PER_REPORT} runs, not {len(settings.words)}")
     store = RunStore(settings.output_dir)
     format = settings.format or HTML
     if _is_comparison_request(store, settings.words):
@@ -47,7 +47,7 @@ def run_report(settings: Settings) -> tuple[str, int]:
         runs = tuple({run.folder.resolve(): run for run in map(store.find, settings.words)}.values())
         text = report_text(store, runs, format, anyway=settings.anyway)
     lines = [text.rstrip("\n")]
-    if settings.output != STDOUT and (settings.output is not None or format == HTML):
+    if settings.output != STDOUT_PATH and (settings.output is not None or format == HTML):
         lines = [f"report: {save(text, store, runs, format, settings.output)}"]
     elif isinstance(sys.stdout, TextIOWrapper) and not sys.stdout.isatty():
         sys.stdout.reconfigure(encoding="utf-8", errors=sys.stdout.errors)  # as the document says of itself

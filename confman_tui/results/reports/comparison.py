@@ -24,7 +24,7 @@ _DIFFERENCE_KIND_LABELS = {
 
 @dataclass(frozen=True, slots=True)
 class ComparisonReport:
-    """The content for HTML and Markdown, the most important part first."""
+    """The content of a report that compares old and new runs, for HTML and Markdown."""
 
     title: str
     verdict: str
@@ -32,15 +32,15 @@ class ComparisonReport:
     summaries: tuple[str, ...]
     warnings: tuple[str, ...]
     parts: tuple[tuple[Table, Table, RunComparison], ...]
-    """For each comparison: the table of differing settings (empty if it repeats the previous one), the table of
-    metrics, and the data for its graphs."""
+    """For each comparison: the table of differing settings (empty if the same as in the previous comparison), the table
+    of metrics, and the data for the graphs."""
     runs: Table
 
 
 def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ComparisonReport:
     parts, shown = [], NO_TABLE
     for one in comparisons:
-        differed = _what_differed(one)
+        differed = _differing_settings_table(one)
         notes = side_text("old", one.old), side_text("new", one.new), *one.notes
         parts.append((NO_TABLE if differed == shown else differed, replace(comparison_table(one), notes=notes), one))
         shown = differed
@@ -50,7 +50,7 @@ def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[s
         for one in comparisons
         if one.not_comparable
     ]
-    verdict, tone = _verdict(comparisons)
+    verdict, tone = _overall_verdict_and_tone(comparisons)
     titles = {f"{one.old.label} → {one.new.label}" if one.old.label and one.new.label else "" for one in comparisons}
     return ComparisonReport(
         title=one_line(titles.pop() if len(titles) == 1 else "", 200) or "Compared",
@@ -63,7 +63,7 @@ def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[s
     )
 
 
-def _verdict(comparisons: Sequence[RunComparison]) -> tuple[str, Tone]:
+def _overall_verdict_and_tone(comparisons: Sequence[RunComparison]) -> tuple[str, Tone]:
     found = {metric.verdict for one in comparisons for metric in one.metrics}
     if ComparisonVerdict.WORSE in found:
         return ("partly worse, partly better" if ComparisonVerdict.BETTER in found else ComparisonVerdict.WORSE), "bad"
@@ -74,7 +74,7 @@ def _verdict(comparisons: Sequence[RunComparison]) -> tuple[str, Tone]:
     return (ComparisonVerdict.TOO_FEW if found else "not compared"), "warn"
 
 
-def _what_differed(comparison: RunComparison) -> Table:
+def _differing_settings_table(comparison: RunComparison) -> Table:
     found = differing_properties(comparison.old.manifests, comparison.new.manifests)
     rows = [(name, old, new, _DIFFERENCE_KIND_LABELS[role]) for role, name, old, new in found]
     tones: list[Tone] = ["warn" if role is DifferenceKind.LOAD else "plain" for role, *_ in found]

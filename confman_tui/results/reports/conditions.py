@@ -30,12 +30,12 @@ _CONFMAN = "Confman"
 
 
 def section_of(document: Mapping[str, Any], name: str) -> Mapping[str, Any]:
-    """Return a nested object of a document; empty if it is missing or of another type."""
+    """Return the section ``name`` of a saved JSON document; empty if the section is missing or not an object."""
     part = document.get(name)
     return part if isinstance(part, Mapping) else {}
 
 
-def nodes_of(data: RunData) -> list[str]:
+def node_urls(data: RunData) -> list[str]:
     nodes = section_of(data.document, "cluster").get("nodes")
     urls = [node for node in nodes if isinstance(node, str)] if isinstance(nodes, list | tuple) else []
     if not urls and data.result is not None:
@@ -50,7 +50,7 @@ def _system_name_and_version(data: RunData) -> str:
 
 
 def cluster_text(data: RunData) -> str:
-    nodes = nodes_of(data)
+    nodes = node_urls(data)
     count = f"{len(nodes)} node{'s' * (len(nodes) != 1)}"
     if section_of(data.document, "settings").get("demo") is True:
         return f"{_system_name_and_version(data)} demo cluster" + f" of {count}" * bool(nodes)
@@ -73,7 +73,7 @@ def _settings_table(data: RunData) -> Table:
     return Table.of_pairs(
         "Settings",
         ("system", cluster.get("system")),
-        ("nodes", ", ".join(map(node_display_name, nodes_of(data)))),
+        ("nodes", ", ".join(map(node_display_name, node_urls(data)))),
         ("cluster ID", cluster.get("cluster_id")),
         ("members at the end", _members_text(cluster.get("members"))),
         (
@@ -143,11 +143,11 @@ def warnings_of(data: RunData) -> list[str]:
 def caveats_of(data: RunData) -> list[str]:
     result = data.result
     found: list[str] = []
-    nodes = nodes_of(data)
+    nodes = node_urls(data)
     is_demo = section_of(data.document, "settings").get("demo") is True
     if is_demo and _system_name_and_version(data).startswith(_CONFMAN) and (result is None or result.fsync is not None):
         found.append("The demo cluster shows how elections behave, not how fast Confman is.")
-    if nodes and not data.monitoring_headline and all(_host(node) in _LOOPBACK for node in nodes):
+    if nodes and not data.monitoring_headline and all(_hostname(node) in _LOOPBACK for node in nodes):
         found.append("Nodes and load shared one machine: they competed for CPU.")
     if result is None:
         return found
@@ -174,7 +174,7 @@ def caveats_of(data: RunData) -> list[str]:
     return [one_line(text if text.startswith(named) else text[:1].upper() + text[1:], 400) for text in found]
 
 
-def _host(node: str) -> str:
+def _hostname(node: str) -> str:
     try:
         return urlsplit(node).hostname or ""
     except ValueError:

@@ -1,8 +1,5 @@
-"""Draws graphs and swimlanes as SVG.
-
-Time graphs share one axis, so that the page's script can zoom them together: it narrows the view box of a nested SVG of
-`WIDTH` units, and moves labels by the time in their ``data-t``.
-"""
+"""Draws graphs and swimlanes as SVG. Time graphs share one axis, so that the page's script can zoom them together: the
+script narrows the view box of a nested SVG of `WIDTH` units, and moves labels by the time in their ``data-t``."""
 
 from __future__ import annotations
 
@@ -21,6 +18,7 @@ from confman_tui.results.reports.svg import GRID_COLOUR, RED, clock, colour, num
 WIDTH = 1000
 """The width of the plot area in SVG user units."""
 LEFT, RIGHT, TOP, BOTTOM = 112, 36, 8, 24
+"""The margins around the plot area in SVG user units."""
 _LANE_HEIGHT, _LANE_GAP = 22, 5
 _EVENT_LABEL_ROW_HEIGHT, _MAX_EVENT_LABEL_ROWS = 15, 6
 _LETTER_WIDTH = 6.6
@@ -60,21 +58,21 @@ def draw_graph(graph: Graph, height: float = 180, flags: Sequence[tuple[float, s
 
 
 def _assemble_svg(
-    label: str,
+    aria_label: str,
     x: Axis,
     height: float,
-    inside: Sequence[Markup],
-    around: Sequence[Markup],
-    left: float = LEFT,
+    zoomed: Sequence[Markup],
+    fixed: Sequence[Markup],
+    left_margin: float = LEFT,
     texts: Sequence[Markup] = (),
 ) -> Markup:
-    """Assemble the SVG. The ``inside`` elements are zoomed, those ``around`` are not, and ``texts`` cover both."""
+    """Assemble a chart from the elements that are ``zoomed``, the ``fixed`` ones, and an ``overlay`` of labels."""
     over_time = x.unit is AxisUnit.SECONDS
     plot = tag(
         "svg",
-        *inside,
+        *zoomed,
         class_="plot",
-        x=left,
+        x=left_margin,
         y=TOP,
         width=WIDTH,
         height=height,
@@ -83,10 +81,10 @@ def _assemble_svg(
         overflow=None if over_time else "visible",
     )
     ticks: list[Markup] = []
-    free = left + WIDTH + RIGHT + 1.0
+    free = left_margin + WIDTH + RIGHT + 1.0
     # the last label matters most: earlier ones are shown where there is room
     for value, text in reversed(x.ticks(10, horizontal=True)):
-        at, half = left + x.position(value) * WIDTH, len(text) * _LETTER_WIDTH / 2
+        at, half = left_margin + x.position(value) * WIDTH, len(text) * _LETTER_WIDTH / 2
         if at + half < free:
             ticks.append(tag("path", class_="tick", stroke=GRID_COLOUR, d=f"M{number(at)} {TOP + height:g}v4"))
             ticks.append(tag("text", text, x=at, y=TOP + height + 17, text_anchor="middle"))
@@ -94,16 +92,16 @@ def _assemble_svg(
     cross = tag("line", class_="cross", stroke="none", x1=-9, x2=-9, y1=TOP, y2=TOP + height)
     return tag(
         "svg",
-        *around,
+        *fixed,
         plot,
-        tag("path", stroke=GRID_COLOUR, d=f"M{left} {TOP + height:g}h{WIDTH}"),
+        tag("path", stroke=GRID_COLOUR, d=f"M{left_margin} {TOP + height:g}h{WIDTH}"),
         tag("g", *ticks, class_="ticks", data_y=TOP + height),
         *([cross] if over_time else []),
         *([tag("g", *texts, class_="labels")] if texts else []),
         class_="graph time" if over_time else "graph",
-        viewBox=f"0 0 {left + WIDTH + RIGHT:g} {height + TOP + BOTTOM:g}",
+        viewBox=f"0 0 {left_margin + WIDTH + RIGHT:g} {height + TOP + BOTTOM:g}",
         role="img",
-        aria_label=label,
+        aria_label=aria_label,
         font_size=12,
         font_family="sans-serif",
         fill="currentColor",
@@ -151,7 +149,7 @@ def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
 
 def draw_lanes(
     title: str,
-    about: str,
+    caption: str,
     rows: Sequence[Lane],
     x: Axis,
     legend: Mapping[str, str],
@@ -159,7 +157,8 @@ def draw_lanes(
     marks: Sequence[Mark] = (),
     left: float = LEFT,
 ) -> SvgChart:
-    """Draw swimlanes below the event labels in ``flags`` (time, text, colour key). ``legend`` names each span kind."""
+    """Draw swimlanes below the event labels ``flags``, each (time, text, colour key). ``legend`` maps span kinds to
+    their labels; ``left`` is the left margin in SVG user units."""
     texts, above = _draw_event_labels(flags, x, left)
     height = above + len(rows) * (_LANE_HEIGHT + _LANE_GAP)
     inside = [_draw_mark(mark, x, height) for mark in marks]
@@ -175,9 +174,9 @@ def draw_lanes(
             inside.append(_span_rect(span, x, y))
             if span.label:
                 texts.append(_draw_span_label(span, next_s, x, left, TOP + y + 15))
-    whole = _assemble_svg(title, x, height, inside, around, left, texts)
+    svg = _assemble_svg(title, x, height, inside, around, left, texts)
     kinds = {span.kind for lane in rows for span in lane.spans}
-    return SvgChart(title, about, tuple((colour(kind), word) for kind, word in legend.items() if kind in kinds), whole)
+    return SvgChart(title, caption, tuple((colour(kind), word) for kind, word in legend.items() if kind in kinds), svg)
 
 
 def _span_rect(span: Span, x: Axis, y: float) -> Markup:
@@ -187,18 +186,19 @@ def _span_rect(span: Span, x: Axis, y: float) -> Markup:
     return tag("rect", tip, class_="span", fill=colour(span.kind), x=start, y=y, **size)
 
 
-def _draw_span_label(span: Span, next_s: float, x: Axis, left: float, y: float) -> Markup:
-    """Draw a span's label inside it, or beside it for downtime, which may be short. Hidden until there is room."""
+def _draw_span_label(span: Span, next_start_s: float, x: Axis, left_margin: float, y: float) -> Markup:
+    """Draw a label inside its span or, for downtime, which may be short, beside it. Hidden until zoomed in to fit."""
     beside = span.kind == "no-writes"
-    start, end = (span.end_s, next_s) if beside else (span.start_s, span.end_s)
+    start, end = (span.end_s, next_start_s) if beside else (span.start_s, span.end_s)
     fits = (x.position(end) - x.position(start)) * WIDTH >= len(span.label) * 7 + 8
     fill = RED if beside else None if colour(span.kind) == GRID_COLOUR else "#ffffff"
-    place = {"data_t": start, "data_end": end, "x": left + x.position(start) * WIDTH + 5, "y": y}
+    place = {"data_t": start, "data_end": end, "x": left_margin + x.position(start) * WIDTH + 5, "y": y}
     return tag("text", span.label, fill=fill, visibility=None if fits else "hidden", **place)
 
 
 def _draw_event_labels(flags: Sequence[tuple[float, str, str]], x: Axis, left: float) -> tuple[list[Markup], int]:
-    """Return the event labels and their total height. A label that fits in no row is hidden until the user zooms in."""
+    """Draw the (time, text, colour key) labels ``flags`` in rows; return the elements and their total height. A label
+    that fits in no row is hidden until the user zooms in."""
     ends = [-inf] * _MAX_EVENT_LABEL_ROWS
     texts = []
     for at_s, label, role in sorted(flags):

@@ -14,7 +14,7 @@ from confman_tui.results.reports.chart_data import Lane, Span
 from confman_tui.results.reports.drawing import SvgChart, draw_lanes
 from confman_tui.results.tables.evidence import lane_name
 
-_TICKS = 5
+_MAX_AXIS_TICKS = 5
 _MIN_BAR_WIDTH_FRACTION = 0.004
 
 
@@ -31,8 +31,8 @@ def evidence_picture(finding: Finding) -> SvgChart | None:
         span = Span(bar.start - zero, end - zero, "fault" if bar.violation else "ok", "", label)
         rows.append(Lane(f"{lane_name(bar)}: {label}", (span,)))
     axis = Axis(first - zero, first - zero + length * 1.02)
-    digits = max(0, -floor(log10(length / _TICKS)))
-    ticks = [at for at, _ in axis.ticks(_TICKS)]
+    digits = max(0, -floor(log10(length / _MAX_AXIS_TICKS)))
+    ticks = [at for at, _ in axis.ticks(_MAX_AXIS_TICKS)]
     named = [(at, f"{at:.{digits}f} s" if evidence.unit == "s" else evidence.time_text(at + zero)) for at in ticks]
     axis = replace(axis, fixed_ticks=tuple(named))
     return draw_lanes(title, about, rows, axis, {"fault": "violation", "ok": "context"}, left=300)

@@ -34,18 +34,21 @@ _ASSET_FOLDER = "page"
 
 
 @dataclass(frozen=True, slots=True)
-class Page:
+class RunSection:
+    """One run's section of the HTML page, with its HTML ``anchor`` and its rendered charts."""
+
     anchor: str
     report: RunReport
     time: tuple[SvgChart, ...]
     """The charts with a time axis, which zoom together."""
     data: Markup
-    """The data that the script shows under the pointer, as JSON."""
+    """The values that the page's script shows in the time charts' tooltips, as JSON."""
     evidence: tuple[SvgChart, ...]
     """For each check, a chart of the events that support its result."""
     waterfall: SvgChart | None
     """The chart of each election's phases; None without elections."""
     latency: tuple[SvgChart, ...]
+    """The latency percentile chart and histogram."""
     series: tuple[SvgChart, ...]
     """The charts of throughput and latency across the steps of a series of runs."""
     left: int = LEFT
@@ -53,11 +56,11 @@ class Page:
     width: int = WIDTH
 
 
-def html(reports: Sequence[RunReport], compared: ComparisonReport | None = None) -> str:
-    pages = [_page(report, f"run-{number}") for number, report in enumerate(reports, 1)]
+def html(reports: Sequence[RunReport], comparison: ComparisonReport | None = None) -> str:
+    pages = [_run_section(report, f"run-{number}") for number, report in enumerate(reports, 1)]
     style, script = _read_asset("report.css"), _read_asset("report.js")
-    names = " and ".join(dict.fromkeys(report.name for report in reports)) or (compared and compared.title)
-    page = _environment().get_template("report.html.j2")
+    names = " and ".join(dict.fromkeys(report.name for report in reports)) or (comparison and comparison.title)
+    page = _jinja_environment().get_template("report.html.j2")
     text = page.render(
         title=f"confman-tui report: {names}",
         policy=_content_security_policy(style, script),
@@ -65,7 +68,7 @@ def html(reports: Sequence[RunReport], compared: ComparisonReport | None = None)
         script=Markup(script),
         pages=pages,
         findings_table=findings_table,
-        comparison=compared,
+        comparison=comparison,
         pictures_of=lambda one: [draw_graph(graph, 230 if graph.y.log else 130) for graph in comparison_graphs(one)],
         version=__version__,
         made=clock_time(time.time(), "%Y-%m-%d %H:%M"),
@@ -76,17 +79,17 @@ def html(reports: Sequence[RunReport], compared: ComparisonReport | None = None)
 
 def _content_security_policy(style: str, script: str) -> str:
     return (
-        f"default-src 'none'; style-src 'sha256-{_digest(style)}'; script-src 'sha256-{_digest(script)}'; "
+        f"default-src 'none'; style-src 'sha256-{_csp_hash(style)}'; script-src 'sha256-{_csp_hash(script)}'; "
         "img-src data:; base-uri 'none'; form-action 'none'"
     )
 
 
-def _digest(text: str) -> str:
+def _csp_hash(text: str) -> str:
     return b64encode(sha256(text.encode()).digest()).decode("ascii")
 
 
 @cache
-def _environment() -> jinja2.Environment:
+def _jinja_environment() -> jinja2.Environment:
     return jinja2.Environment(
         loader=jinja2.FunctionLoader(_read_asset),
         autoescape=True,
@@ -100,13 +103,13 @@ def _read_asset(name: str) -> str:
     return resources.files(__package__).joinpath(_ASSET_FOLDER, name).read_text(encoding="utf-8")
 
 
-def _page(report: RunReport, anchor: str) -> Page:
+def _run_section(report: RunReport, anchor: str) -> RunSection:
     chart = report.story
-    return Page(
+    return RunSection(
         anchor=anchor,
         report=report,
         time=tuple(time_charts(chart)) if chart is not None else (),
-        data=_json(_hover_data(chart)) if chart is not None else Markup("null"),
+        data=_script_safe_json(_hover_data(chart)) if chart is not None else Markup("null"),
         evidence=tuple(filter(None, map(evidence_picture, report.findings))),
         waterfall=waterfall(report.measured, report.story.name if report.story else node_display_name),
         latency=_latency_charts(_latencies_to_plot(report)),
@@ -134,13 +137,13 @@ def _latencies_to_plot(report: RunReport) -> list[Latencies]:
     return found
 
 
-def _json(value: Any) -> Markup:
+def _script_safe_json(value: Any) -> Markup:
     """Encode JSON for a script element, without any ``<`` that could end it."""
     return jinja2.utils.htmlsafe_json_dumps(value, separators=(",", ":"))
 
 
 def _hover_data(chart: TimeChartData) -> dict[str, Any]:
-    """Return the tooltip data in columns, so that each name occurs only once."""
+    """Return the tooltip data as one list per field, so that field names are not repeated for each sample."""
     rows = chart.rows
     leaders = list(dict.fromkeys(row.leader for row in rows if row.leader is not None))
     milliseconds = {

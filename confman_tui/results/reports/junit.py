@@ -27,15 +27,15 @@ from confman_tui.results.tables.series_table import step_value_text
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import THRESHOLD_FAILED, short_reason, text_without_drill_prefix, verdict_of
 
-_DURABILITY_CASE = "acknowledged writes are kept"
-_PROGRAM = "confman-tui"
+_DURABILITY_CASE_NAME = "acknowledged writes are kept"
+_PROGRAM_NAME = "confman-tui"
 _MAX_LISTED_KEYS = 20
-_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n'
+_XML_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n'
 
 
 def junit(runs: Sequence[RunData]) -> str:
-    """Render the document, without control characters, which XML 1.0 does not allow."""
-    document = JUnitXml(_PROGRAM)
+    """Render the runs as a JUnit XML document, without control characters, which XML 1.0 does not allow."""
+    document = JUnitXml(_PROGRAM_NAME)
     # CI servers tell cases apart by class and name, and count one of two with the same names
     taken = set[tuple[str, str]]()
     for run in runs:
@@ -51,7 +51,7 @@ def junit(runs: Sequence[RunData]) -> str:
     written: bytes | str = document.tostring()
     text = written.decode() if isinstance(written, bytes) else written
     # the library uses lxml if installed, which already writes the declaration
-    return (text if text.startswith("<?xml") else _DECLARATION + text).rstrip("\n") + "\n"
+    return (text if text.startswith("<?xml") else _XML_DECLARATION + text).rstrip("\n") + "\n"
 
 
 def _suite(run: RunData) -> TestSuite:
@@ -71,7 +71,7 @@ def _suite(run: RunData) -> TestSuite:
             suite.add_property("p99_us", str(outcome.p99_us))
     for name, cases in _cases_by_scenario(run):
         for case in cases:
-            case.classname = f"{_PROGRAM}.{_xml_safe(name)}"
+            case.classname = f"{_PROGRAM_NAME}.{_xml_safe(name)}"
             suite.add_testcase(case)
     suite.update_statistics()
     return suite
@@ -93,7 +93,7 @@ def _cases_by_scenario(run: RunData) -> list[tuple[str, list[TestCase]]]:
         duration = run.result.duration_s if run.result is not None else 0.0
         thresholds = run.drill.thresholds or (run.result.thresholds if run.result is not None else ())
         cases = [_threshold_case(one, duration) for one in thresholds]
-        return [("drill", [*cases, _drill_limits_case(run.drill), *_check_cases(run.drill)])]
+        return [("drill", [*cases, _drill_limits_case(run.drill), *_correctness_cases(run.drill)])]
     if run.series is not None and run.series.capacity is not None:
         return [(run.series.scenarios[0], [_capacity_search_case(run.series)])]
     if run.series is not None:
@@ -102,11 +102,11 @@ def _cases_by_scenario(run: RunData) -> list[tuple[str, list[TestCase]]]:
             (f"{result.name}.{step_value_text(kind, point.value)}", _scenario_cases(result))
             for point in run.series.points
             for result in point.results
-        ] or [(kind, [_incomplete_case()])]
+        ] or [(kind, [_incomplete_run_case()])]
     return (
         [(run.result.name, _scenario_cases(run.result))]
         if run.result is not None
-        else [(run.kind, [_incomplete_case()])]
+        else [(run.kind, [_incomplete_run_case()])]
     )
 
 
@@ -119,7 +119,7 @@ def _drill_limits_case(drill: DrillEnded) -> TestCase:
 
 
 def _capacity_search_case(series: RunSeries) -> TestCase:
-    """Return one case for a whole search, since some of its trials are meant to fail."""
+    """Return one test case for a whole capacity search, since some trials are meant to fail."""
     case, verdict = TestCase("capacity"), verdict_of(series)
     case.system_out = _xml_safe(series.capacity.sentence if series.capacity else "")
     return _mark_failed(case, verdict.reasons[0]) if verdict.exit_code else case
@@ -127,21 +127,21 @@ def _capacity_search_case(series: RunSeries) -> TestCase:
 
 def _scenario_cases(result: ScenarioResult) -> list[TestCase]:
     thresholds = [_threshold_case(one, result.duration_s) for one in result.thresholds]
-    return [*thresholds, *_check_cases(result)]
+    return [*thresholds, *_correctness_cases(result)]
 
 
-def _check_cases(ended: ScenarioResult | DrillEnded) -> list[TestCase]:
-    """Return a case per finding and per other reason why the run did not pass."""
-    findings, is_drill = findings_of(ended), isinstance(ended, DrillEnded)
+def _correctness_cases(result: ScenarioResult | DrillEnded) -> list[TestCase]:
+    """Return a test case for each correctness check, and for each other reason why the run did not pass."""
+    findings, is_drill = findings_of(result), isinstance(result, DrillEnded)
     cases = [_finding_case(one) for one in findings if one.check != DURABILITY]
-    only_reads = isinstance(ended, ScenarioResult) and ended.verification is None and not ended.outcome.writes_ok
-    if not (only_reads and ended.thresholds):
+    only_reads = isinstance(result, ScenarioResult) and result.verification is None and not result.outcome.writes_ok
+    if not (only_reads and result.thresholds):
         cases.insert(
-            0, _durability_case(ended.verification, next((one for one in findings if one.check == DURABILITY), None))
+            0, _durability_case(result.verification, next((one for one in findings if one.check == DURABILITY), None))
         )
     covered = {EXIT_OK, EXIT_THRESHOLD, *[EXIT_UNAVAILABLE] * is_drill}
     reported = {one.summary for one in findings if one.exit_code}
-    for reason in verdict_of(ended).reasons:
+    for reason in verdict_of(result).reasons:
         if reason.code not in covered and text_without_drill_prefix(reason) not in reported:
             cases.append(_mark_failed(TestCase(short_reason(reason)), reason))
     return cases
@@ -171,8 +171,8 @@ def _threshold_case(threshold: ThresholdResult, duration_s: float) -> TestCase:
 
 
 def _durability_case(v: Verification | None, finding: Finding | None) -> TestCase:
-    """Return the durability case, whose name and failure types must stay: CI servers track them."""
-    case = TestCase(_DURABILITY_CASE, time=round(v.seconds, 3) if v is not None else 0.0)
+    """Return the test case of the durability check ``v``. Keep its name and failure types: CI servers track them."""
+    case = TestCase(_DURABILITY_CASE_NAME, time=round(v.seconds, 3) if v is not None else 0.0)
     if v is None or finding is None or not (finding.exit_code or v.conclusive):
         case.result = [Skipped("no writes were verified")]
     elif finding.exit_code:
@@ -182,8 +182,8 @@ def _durability_case(v: Verification | None, finding: Finding | None) -> TestCas
     return case
 
 
-def _incomplete_case() -> TestCase:
-    case = TestCase(_DURABILITY_CASE)
+def _incomplete_run_case() -> TestCase:
+    case = TestCase(_DURABILITY_CASE_NAME)
     case.result = [Error("the run was cut off: there is nothing to check", "incomplete")]
     return case
 

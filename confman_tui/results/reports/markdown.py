@@ -15,14 +15,14 @@ from confman_tui.results.tables.model import Tone
 MAX_BYTES = 64 * 1024 - 512
 _ROW_LIMITS = (60, 20, 8, 3)
 """Rows per table, tried in turn until the report is short enough."""
-_GLYPHS: dict[Tone, str] = {"good": "✅ ", "bad": "❌ ", "warn": "⚠️ ", "plain": ""}
+_EMOJI: dict[Tone, str] = {"good": "✅ ", "bad": "❌ ", "warn": "⚠️ ", "plain": ""}
 
 
-def markdown(reports: Sequence[RunReport], compared: ComparisonReport | None = None) -> str:
+def markdown(reports: Sequence[RunReport], comparison: ComparisonReport | None = None) -> str:
     """Render the runs' reports and their comparison within `MAX_BYTES`, cutting long tables."""
     text = ""
     for rows in _ROW_LIMITS:
-        parts = [_comparison_section(compared, rows)] if compared else []
+        parts = [_comparison_section(comparison, rows)] if comparison else []
         parts += [_run_section(report, rows) for report in reports]
         parts.append(f"<sub>confman-tui {escaped(__version__)}</sub>")
         text = "\n\n".join(part for part in parts if part) + "\n"
@@ -32,31 +32,31 @@ def markdown(reports: Sequence[RunReport], compared: ComparisonReport | None = N
     return f"{cut}\n\nThe rest does not fit: `--format html` has it.\n"
 
 
-def _comparison_section(report: ComparisonReport, rows: int) -> str:
-    blocks = [f"## {escaped(report.title)}", f"**{_GLYPHS[report.tone]}{report.verdict}**"]
-    blocks += [*map(escaped, report.summaries), *(f"> ⚠️ {escaped(text)}" for text in report.warnings[:rows])]
+def _comparison_section(report: ComparisonReport, max_rows: int) -> str:
+    blocks = [f"## {escaped(report.title)}", f"**{_EMOJI[report.tone]}{report.verdict}**"]
+    blocks += [*map(escaped, report.summaries), *(f"> ⚠️ {escaped(text)}" for text in report.warnings[:max_rows])]
     tables = [*(table for differed, metrics, _ in report.parts for table in (differed, metrics)), report.runs]
-    return "\n\n".join([*blocks, *(as_markdown(table.first(rows)) for table in tables if table)])
+    return "\n\n".join([*blocks, *(as_markdown(table.first(max_rows)) for table in tables if table)])
 
 
-def _run_section(report: RunReport, rows: int) -> str:
+def _run_section(report: RunReport, max_rows: int) -> str:
     label = f" ({escaped(report.label)})" if report.label else ""
     about = " · ".join(escaped(words) for words in (*report.about, report.id) if words)
-    blocks = [f"## {escaped(report.name)}{label}", f"**{_GLYPHS[report.tone]}{escaped(report.headline)}**", about]
+    blocks = [f"## {escaped(report.name)}{label}", f"**{_EMOJI[report.tone]}{escaped(report.headline)}**", about]
     if report.facts:
         cells = [
-            (fact.name, f"{_GLYPHS[fact.tone]}**{escaped(f'{fact.value} {fact.unit}'.strip())}**", escaped(fact.about))
+            (fact.name, f"{_EMOJI[fact.tone]}**{escaped(f'{fact.value} {fact.unit}'.strip())}**", escaped(fact.about))
             for fact in report.facts
         ]
         blocks.append("\n".join(["| | | |", "|---|--:|---|", *(f"| {a} | {b} | {c} |" for a, b, c in cells)]))
-    blocks += [f"> ⚠️ {escaped(text)}" for text in report.warnings[:rows]]
+    blocks += [f"> ⚠️ {escaped(text)}" for text in report.warnings[:max_rows]]
     checks = (findings_table(report.findings), *map(evidence_table, report.findings))
     shown = (*checks, report.thresholds, *report.wide_tables, *report.tables)
-    blocks += [as_markdown(table.first(rows)) for table in shown if table]
+    blocks += [as_markdown(table.first(max_rows)) for table in shown if table]
     if report.limits:
-        lines = "\n".join(f"- {escaped(text)}" for text in report.limits[:rows])
+        lines = "\n".join(f"- {escaped(text)}" for text in report.limits[:max_rows])
         blocks.append(f"### Caveats\n\n{lines}")
     if report.small_tables:
-        inside = "\n\n".join(as_markdown(table.first(rows)) for table in report.small_tables)
+        inside = "\n\n".join(as_markdown(table.first(max_rows)) for table in report.small_tables)
         blocks.append(f"<details><summary>How it was measured</summary>\n\n{inside}\n\n</details>")
     return "\n\n".join(blocks)

@@ -25,7 +25,7 @@ class RunData:
     """``scenario``, ``step``, ``series``, ``drill`` or ``sweep``."""
     label: str = ""
     complete: bool = True
-    """False: the run was killed before its end."""
+    """False if the run was killed before its end."""
     result: ScenarioResult | None = None
     drill: DrillEnded | None = None
     series: RunSeries | None = None
@@ -36,7 +36,7 @@ class RunData:
     document: Mapping[str, Any] = field(default_factory=dict)
     """How the run was measured: ``settings``, ``machine``, ``versions``, ``cluster``."""
     started: float | None = None
-    """In seconds since the epoch, for runs without a result."""
+    """The start time in seconds since the epoch; used for runs without a result."""
     problems: tuple[str, ...] = ()
     """Warnings about the saved data, such as files that could not be read."""
     monitoring_headline: str = ""
@@ -51,7 +51,7 @@ class RunData:
 
     @property
     def results(self) -> list[ScenarioResult]:
-        """The run's own result, or those of a series' steps."""
+        """The run's own scenario result or, for a series, the results of all steps."""
         steps = [result for point in self.series.points for result in point.results] if self.series else []
         return [self.result] if self.result is not None else steps
 
@@ -92,13 +92,14 @@ class RunReport:
     thresholds: Table
     series: RunSeries | None
     story: TimeChartData | None
-    """The data for the charts over time; None if the run recorded no times."""
+    """None if the run recorded no times."""
     result: ScenarioResult | None
     measured: tuple[Election, ...]
-    """All elections, of all repeats and rounds."""
+    """The elections of all repeats and drill rounds."""
     wide_tables: Sequence[Table]
     """The tables that need the full page width: series steps, drill rounds, elections and cluster health."""
     tables: Sequence[Table]
+    """The tables of normal width: incidents, write verification and request metrics."""
     small_tables: Sequence[Table]
     """Tables that describe how the run was measured."""
     limits: tuple[str, ...]

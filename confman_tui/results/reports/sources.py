@@ -33,7 +33,7 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
         result = replace(result, outages=events.outages(began, result.outcome.ended))
     repeated = [one for other in earlier if (one := opened.read(other.result, None)) is not None]
     result = reduce(merge_repeats, [*repeated, result]) if result is not None else None
-    document = opened.read(lambda: _environment(run), _from_manifest(manifest))
+    document = opened.read(lambda: _read_run_environment(run), _environment_from_manifest(manifest))
     problems = ["A newer version of confman-tui saved this run: what it adds is not shown."] * manifest.newer
     problems += ["The run is still in progress: these are its results so far."] * is_in_progress(manifest)
     problems += [one_line(problem, 300) for problem in opened.problems]
@@ -61,8 +61,8 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     )
 
 
-def _environment(run: StoredRun) -> dict[str, Any]:
-    known = _from_manifest(run.manifest)
+def _read_run_environment(run: StoredRun) -> dict[str, Any]:
+    known = _environment_from_manifest(run.manifest)
     for kind in ("summary.json", *_SERIES_FILES):
         document = run.document(kind)
         if isinstance(document, dict):
@@ -71,7 +71,7 @@ def _environment(run: StoredRun) -> dict[str, Any]:
     return known
 
 
-def _from_manifest(manifest: Manifest) -> dict[str, Any]:
+def _environment_from_manifest(manifest: Manifest) -> dict[str, Any]:
     machine, cluster = manifest.machine, manifest.cluster
     return {
         "settings": {"demo": cluster.demo, "workers": manifest.workers},

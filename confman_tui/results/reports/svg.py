@@ -9,7 +9,7 @@ from markupsafe import Markup, escape
 
 GRID_COLOUR = "#7f8a9938"
 RED, GREY = "#d2463c", "#7b8694"
-_KEYS_BY_COLOUR = {
+_ROLE_NAMES_BY_COLOUR = {
     "#2b7fc3": "writes ok all after",
     "#12917a": "reads p95",
     "#c07516": "uncorrected knee election",
@@ -31,8 +31,8 @@ _KEYS_BY_COLOUR = {
     "#5b6675": "term-0",
     "#7a8595": "term-1",
 }
-_COLOURS = {role: colour for colour, roles in _KEYS_BY_COLOUR.items() for role in roles.split()}
-_NUMBERED_PALETTE = (
+_COLOUR_BY_ROLE = {role: colour for colour, roles in _ROLE_NAMES_BY_COLOUR.items() for role in roles.split()}
+_NUMBERED_ROLE_PALETTE = (
     *("#0b6cb0", "#a8650f", "#007a68", "#86438a", "#55752a", "#4f5fb3", "#9a4a37", "#35717c", "#75527a"),
     *("#d2463c", "#6f7b2c", "#5b6675", "#b0447c"),
 )
@@ -41,10 +41,10 @@ _LEADER_PALETTE = ("#00795c", "#0e7490", "#3b7d23", "#14532d", "#155e63")
 
 
 def colour(role: str) -> str:
-    """Return the colour for a key such as ``writes`` or ``node-1``, readable on light and dark backgrounds."""
+    """Return the colour of a role such as ``writes`` or ``node-1``, readable on light and dark backgrounds."""
     kind, _, number = role.rpartition("-")
-    palette = _LEADER_PALETTE if kind == "node" else _NUMBERED_PALETTE
-    return _COLOURS.get(role) or (palette[int(number) % len(palette)] if number.isdecimal() else GREY)
+    palette = _LEADER_PALETTE if kind == "node" else _NUMBERED_ROLE_PALETTE
+    return _COLOUR_BY_ROLE.get(role) or (palette[int(number) % len(palette)] if number.isdecimal() else GREY)
 
 
 def tag(name: str, *children: str, **attributes: str | float | None) -> Markup:

@@ -103,8 +103,8 @@ def _failures_graph(data: TimeChartData) -> Graph | None:
     return Graph("Failures", about, _time_axis(data.length_s), Axis.up_to(highest, 3), lines, _event_marks(data))
 
 
-def _resolution_note(data: TimeChartData, what: str) -> str:
-    return f" Each point is {what} {data.row_s:g} s." if data.row_s > 1 else ""
+def _resolution_note(data: TimeChartData, aggregation: str) -> str:
+    return f" Each point is {aggregation} {data.row_s:g} s." if data.row_s > 1 else ""
 
 
 def _cluster_swimlanes(data: TimeChartData) -> SvgChart:
@@ -118,13 +118,13 @@ def _cluster_swimlanes(data: TimeChartData) -> SvgChart:
 
 
 def waterfall(elections: Sequence[Election], name: NodeNamer = node_display_name) -> SvgChart | None:
-    """Draw the steps and write downtime of the longest elections on one scale; None without elections."""
-    drawn = [election for election in elections if _step_spans(election)]
+    """Draw the phases and write downtime of the longest elections on one scale; None without elections."""
+    drawn = [election for election in elections if _election_phase_spans(election)]
     if not drawn:
         return None
     longest = sorted(drawn, key=lambda one: one.without_writes_s or 0.0, reverse=True)[:MAX_ELECTIONS_DRAWN]
     shown = [election for election in drawn if election in longest]
-    rows = [lane for election in shown for lane in _election_lanes(election, name)]
+    rows = [lane for election in shown for lane in _phase_and_downtime_lanes(election, name)]
     about = "Seconds until each step, from the fault or from the last moment at which the old leader was seen healthy."
     about += f" The {len(shown)} longest of {len(drawn)}." if len(drawn) > len(shown) else ""
     axis = Axis.up_to(max(span.end_s for lane in rows for span in lane.spans) * 1.1, 8)
@@ -132,13 +132,13 @@ def waterfall(elections: Sequence[Election], name: NodeNamer = node_display_name
     return draw_lanes("Elections, step by step", about, rows, axis, legend, left=230)
 
 
-def _step_spans(election: Election) -> list[Span]:
+def _election_phase_spans(election: Election) -> list[Span]:
     ends = step_ends(election)
     steps = zip(accumulate(ends.values(), max, initial=0.0), ends.items(), strict=False)
     return [Span(start, end, f"step-{place}", "", STEPS[place][1]) for start, (place, end) in steps if end > start]
 
 
-def _election_lanes(election: Election, name: NodeNamer) -> tuple[Lane, Lane]:
+def _phase_and_downtime_lanes(election: Election, name: NodeNamer) -> tuple[Lane, Lane]:
     leader = name(election.new_leader) if election.new_leader is not None else "no leader elected"
     gap, end = election.without_writes_s, election.first_write_s
     spans = []
@@ -147,4 +147,4 @@ def _election_lanes(election: Election, name: NodeNamer) -> tuple[Lane, Lane]:
         spans.append(Span(end - gap, end, "no-writes", text, "write downtime"))
     term = "" if election.term_after is None else f", term {term_text(election)}"
     names = (one_line(short_cause(election, name), 34), one_line(f"→ {leader}{term}", 34))
-    return Lane(names[0], tuple(_step_spans(election))), Lane(names[1], tuple(spans))
+    return Lane(names[0], tuple(_election_phase_spans(election))), Lane(names[1], tuple(spans))

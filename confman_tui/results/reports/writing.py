@@ -25,7 +25,8 @@ STEP_SUMMARY_VARIABLE = "GITHUB_STEP_SUMMARY"
 
 
 def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False) -> str:
-    """Render a report, with a comparison first if there are several runs. Raises ResultsError if that is unreadable."""
+    """Render a report on the runs; several runs are also compared, with ``anyway`` even if their settings differ.
+    Raises ResultsError if a compared run is unreadable."""
     data = [
         data_of(run, [one for one in store.repeats(run) if one.manifest.repeat < run.manifest.repeat]) for run in runs
     ]
@@ -33,26 +34,26 @@ def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyw
         from confman_tui.results.reports.junit import junit
 
         return junit(data)
-    return _rendered([report_of(one) for one in data], comparison_of(store, runs, anyway=anyway), format)
+    return _render_html_or_markdown([report_of(one) for one in data], comparison_of(store, runs, anyway=anyway), format)
 
 
 def comparison_page(comparisons: Sequence[RunComparison], problems: Sequence[str] = (), format: str = HTML) -> str:
-    return _rendered([], comparison_report(comparisons, problems), format)
+    return _render_html_or_markdown([], comparison_report(comparisons, problems), format)
 
 
-def _rendered(reports: Sequence[RunReport], compared: ComparisonReport | None, format: str) -> str:
+def _render_html_or_markdown(reports: Sequence[RunReport], comparison: ComparisonReport | None, format: str) -> str:
     if format == MARKDOWN:
         from confman_tui.results.reports.markdown import markdown
 
-        return markdown(reports, compared)
+        return markdown(reports, comparison)
     from confman_tui.results.reports.html import html
 
-    return html(reports, compared)
+    return html(reports, comparison)
 
 
 def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = False) -> ComparisonReport | None:
     """Group the runs by label (if labels differ) or else by ``--repeat`` invocation, and compare the first group with
-    each other group. Return None if there is only one group."""
+    each other group, with ``anyway`` even if their settings differ. Return None if there is only one group."""
     by_label = len({run.manifest.label for run in runs}) > 1
     sides: dict[str, list[StoredRun]] = {}
     for run in runs:
@@ -75,7 +76,7 @@ def write_report(store: RunStore, runs: Sequence[StoredRun], format: str, path: 
 
 
 def save(text: str, store: RunStore, runs: Sequence[StoredRun], format: str, path: Path | None) -> Path:
-    """Write the text of a report, as `write_report` does."""
+    """Save a rendered report to ``path`` or, if None, where `write_report` would; return the file's path."""
     if path is None:
         folder = runs[0].folder if len(runs) == 1 else store.output_dir
         with contextlib.suppress(OSError):  # missing if all runs were named by their directories
@@ -104,9 +105,9 @@ def append_summary(text: str, environ: Mapping[str, str]) -> Path | None:
 def write_reports_for_own_runs(
     output_dir: Path, formats: Sequence[str], began: float, environ: Mapping[str, str]
 ) -> Iterator[str]:
-    """Report on this process's runs since ``began`` (epoch seconds), yielding a line each. Raises ResultsError."""
+    """Report on this process's runs since ``began`` (epoch time), yielding messages. Raises ResultsError."""
     store = RunStore(output_dir)
-    for manifest in _own_runs(store.runs(since=began)):
+    for manifest in _runs_of_this_process(store.runs(since=began)):
         run = StoredRun(manifest, store.folder / manifest.id)
         for format in dict.fromkeys(formats):
             text = report_text(store, [run], format)
@@ -115,8 +116,8 @@ def write_reports_for_own_runs(
                 yield f"report: appended to {STEP_SUMMARY_VARIABLE}"
 
 
-def _own_runs(runs: Sequence[Manifest]) -> list[Manifest]:
-    """Return this process's runs in order, without series steps and earlier repeats, which other reports include."""
+def _runs_of_this_process(runs: Sequence[Manifest]) -> list[Manifest]:
+    """Return this process's runs in order, except series steps and earlier repeats, which other reports include."""
     mine = sorted((one for one in runs if one.writer_pid == os.getpid()), key=lambda one: (one.started, one.id))
     last = {one.group: one.id for one in mine if one.group}
     return [one for one in mine if not one.parent and last.get(one.group, one.id) == one.id]

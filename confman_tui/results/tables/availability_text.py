@@ -9,12 +9,12 @@ from confman_tui.results.formatting import node_display_name
 from confman_tui.results.model import ScenarioResult
 
 
-def unserved_text(one: NodeAvailability) -> str:
+def unserved_text(availability: NodeAvailability) -> str:
     """Return a text such as ``served no reads for 5.2 s while others did``; empty if the node always served."""
-    if not round(one.unserved_s or 0.0, 1):
+    if not round(availability.unserved_s or 0.0, 1):
         return ""
-    times = f"{one.times:,} times; " if one.times > 1 else ""
-    return f"served no reads for {one.unserved_s:.1f} s while others did ({times}by {one.basis})"
+    times = f"{availability.times:,} times; " if availability.times > 1 else ""
+    return f"served no reads for {availability.unserved_s:.1f} s while others did ({times}by {availability.basis})"
 
 
 def unserved_lines(results: Sequence[ScenarioResult]) -> list[str]:

@@ -34,11 +34,11 @@ from confman_tui.results.timeline.run_timeline import NodeNamer, stalled_writes_
 from confman_tui.results.verdict import text_without_drill_prefix, verdict_of
 from confman_tui.settings.fault_kinds import ENDS_PROCESS
 
-_STEP_TITLES = tuple(
+_ELECTION_PHASE_TITLES = tuple(
     STEP_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s")
 )
 _CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
-_STEPS_NOTE = (
+_PHASE_NOTE = (
     "seconds after the fault: leader loss detected, new leader elected, all nodes agreed on it, first write ok, "
     "throughput back at 90 %"
 )
@@ -48,25 +48,24 @@ _RECOVERY_NOTES = (
 )
 
 
-def drill_table(ended: DrillEnded) -> str:
-    tables = [table.text() for table in (rounds_table(ended.rounds), recovery_table(ended.rounds)) if table]
-    lines = finding_lines([ended])
-    summaries = {finding.summary for finding in findings_of(ended)}
-    for reason in verdict_of(ended).reasons:
+def drill_table(drill: DrillEnded) -> str:
+    tables = [table.text() for table in (rounds_table(drill.rounds), recovery_table(drill.rounds)) if table]
+    lines = finding_lines([drill])
+    summaries = {finding.summary for finding in findings_of(drill)}
+    for reason in verdict_of(drill).reasons:
         if (text := text_without_drill_prefix(reason)) not in summaries and reason.code != EXIT_THRESHOLD:
             lines.append(f"{'✗' if reason.code else '▲'} {one_line(text, 600)}")
-    # It goes without saying for a node that we shut down.
-    ended_by_us = {one.fault.node for one in ended.rounds if one.fault and one.fault.kind in ENDS_PROCESS}
-    others = [one for one in ended.availability if one.node not in ended_by_us]
+    # A node that the drill shut down is expected to serve no reads.
+    ended_by_us = {one.fault.node for one in drill.rounds if one.fault and one.fault.kind in ENDS_PROCESS}
+    others = [one for one in drill.availability if one.node not in ended_by_us]
     lines += [f"{node_display_name(one.node)} {words}" for one in others if (words := unserved_text(one))]
-    if ended.thresholds:
-        lines += ["thresholds:", *(f"  {threshold_line(threshold)}" for threshold in ended.thresholds)]
+    if drill.thresholds:
+        lines += ["thresholds:", *(f"  {threshold_line(threshold)}" for threshold in drill.thresholds)]
     return "\n\n".join([*(tables or ["no round was run"]), "\n".join(map(wrap_for_terminal, lines))]).rstrip()
 
 
 def rounds_table(rounds: Sequence[DrillRound], name: NodeNamer = node_display_name) -> Table:
-    """Tabulate the timings of a drill's rounds, with summary statistics or, for a rolling restart, the total
-    downtime."""
+    """Tabulate the timings of a drill's rounds, with statistics or, for a rolling restart, the total downtime."""
     table = (_rolling_restart_table if any(one.rolling for one in rounds) else _election_table)(rounds, name)
     notes = [*(note for one in rounds for note in _round_notes(one, name)), *table.notes]
     if errors := [round_metrics(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
@@ -95,10 +94,10 @@ def _election_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
         spread = distributions(rounds)
         for key in statistic_names_to_show(checked):
             rows.append((key, "", "", *(hundredths(spread[measure][key]) for measure in measures), ""))
-    heading = ("round", "fault", "node", *_STEP_TITLES, *_CLIENT_IMPACT_COLUMNS, "term")
+    heading = ("round", "fault", "node", *_ELECTION_PHASE_TITLES, *_CLIENT_IMPACT_COLUMNS, "term")
     spare = ("agreed", "term", "detected", "90 % rate", "write ok", "elected")
     return Table(
-        "Rounds", heading, rows, [_STEPS_NOTE] * any(one.election for one in rounds), 3, optional_columns=spare
+        "Rounds", heading, rows, [_PHASE_NOTE] * any(one.election for one in rounds), 3, optional_columns=spare
     )
 
 
@@ -142,9 +141,9 @@ def _faulted_node_name(round_: DrillRound, name: NodeNamer) -> str:
     return one_line(name(round_.fault.node), 21) if round_.fault else NOTHING
 
 
-def _metric_cells(round_: DrillRound, measures: Iterable[str]) -> list[str]:
+def _metric_cells(round_: DrillRound, fields: Iterable[str]) -> list[str]:
     metrics = round_metrics(round_)
-    return [hundredths(metrics[measure]) for measure in measures]
+    return [hundredths(metrics[measure]) for measure in fields]
 
 
 def _term_change(round_: DrillRound) -> str:

@@ -7,12 +7,7 @@ from math import inf
 
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.results.election_causes import cause_counts_text
-from confman_tui.results.formatting import (
-    NOTHING,
-    clock_time,
-    hundredths,
-    node_display_name,
-)
+from confman_tui.results.formatting import NOTHING, clock_time, hundredths, node_display_name
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.model import NO_TABLE, Table
 from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, election_cause_text, incidents_of
@@ -28,16 +23,16 @@ STEP_NAMES = {
 }
 """The display name of each election phase, keyed by the `Election` field that has its time."""
 STEPS = tuple((field, name) for field, name in STEP_NAMES.items() if field not in ("detected_s", "agree_s"))
-"""The (`Election` field, display name) of each election phase that is drawn in an election's bar chart."""
+"""The (`Election` field, display name) of each phase that is drawn in an election's bar chart."""
 
 
-def term_text(election: Election, to: str = " to ") -> str:
+def term_text(election: Election, separator: str = " to ") -> str:
     """Return the term change, such as ``6 to 7``, or only the term if the leader did not change."""
     if election.term_after is None:
         return NOTHING
     if election.stalled:
         return str(election.term_after)
-    return f"{election.term_before}{to}{election.term_after}"
+    return f"{election.term_before}{separator}{election.term_after}"
 
 
 def step_ends(election: Election) -> dict[int, float]:
@@ -58,7 +53,7 @@ def short_cause(election: Election, name: NodeNamer = node_display_name) -> str:
 
 
 def election_lines(results: Sequence[ScenarioResult], *, if_none: bool = True) -> list[str]:
-    """Return the election counts and each scenario's incidents; with ``if_none``, even if nothing happened."""
+    """Return lines with the election counts and each scenario's incidents; with ``if_none``, even if there are none."""
     real = [one for result in results for one in result.elections if not one.stalled]
     # Results of stock Locust (recognized by their unknown key count) have no elections.
     watched = any(result.entries_before >= 0 for result in results)
@@ -69,8 +64,8 @@ def election_lines(results: Sequence[ScenarioResult], *, if_none: bool = True) -
     return lines if if_none or real or len(lines) > watched else []
 
 
-def incidents_table(happened: Sequence[Incident], began: float) -> Table:
-    return Table.of_pairs("What happened", *((f"{one.at - began:.2f} s", one.text) for one in happened))
+def incidents_table(incidents: Sequence[Incident], run_start: float) -> Table:
+    return Table.of_pairs("What happened", *((f"{one.at - run_start:.2f} s", one.text) for one in incidents))
 
 
 def elections_table(elections: Sequence[Election], name: NodeNamer = node_display_name) -> Table:

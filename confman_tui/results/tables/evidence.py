@@ -11,11 +11,12 @@ _MIN_AXIS_WIDTH = 12
 
 
 def lane_name(bar: Bar, name: NodeNamer = node_display_name) -> str:
+    """Return the label of an event's row in the chart: the node or client that the event belongs to."""
     return one_line(name(bar.lane) if bar.lane.startswith(("http://", "https://")) else bar.lane, 24)
 
 
 def axis_lines(evidence: Evidence, width: int, name: NodeNamer = node_display_name) -> list[tuple[str, bool]]:
-    """Return one text line per event with whether that event is a violation, followed by the line of the time axis."""
+    """Return (text, is a violation) for each event's row of the chart, followed by the row of the time axis."""
     bars = evidence.bars
     if not bars:
         return []

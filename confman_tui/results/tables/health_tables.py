@@ -1,4 +1,4 @@
-"""A cluster's health as text: the headline, the member table and the findings."""
+"""Formats a cluster's health: a summary line, a table of the members, and tables of the problems found."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def _health_checks_text(member: MemberHealth) -> str:
     )
 
 
-def _ms(value: float | None) -> str:
+def _milliseconds_text(value: float | None) -> str:
     return "" if value is None else f"{three_digits(value)} ms"
 
 
@@ -81,8 +81,8 @@ _COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
     "term": lambda member: "" if member.term is None else str(member.term),
     "lag": lambda member: "" if member.lag_entries is None else f"{member.lag_entries:,}",
     "db size / quota": database_size_text,
-    "fsync p99": lambda member: _ms(member.fsync_p99_ms),
-    "latency": lambda member: _ms(member.latency_ms),
+    "fsync p99": lambda member: _milliseconds_text(member.fsync_p99_ms),
+    "latency": lambda member: _milliseconds_text(member.latency_ms),
     "alarms": lambda member: "" if member.alarms is None else ",".join(member.alarms) or "none",
 }
 
@@ -95,12 +95,12 @@ def members_table(health: ClusterHealth, title: str = "") -> Table:
         tuple(shown),
         [[cell or NOTHING for cell in row] for row in zip(*shown.values(), strict=True)],
         texts=len(shown.keys() & _TEXT_COLUMNS.keys()),
-        tones=[_tone(member, health) for member in health.members],
+        tones=[_member_row_tone(member, health) for member in health.members],
         optional_columns=("version", "endpoint", "latency", "term", "fsync p99"),
     )
 
 
-def _tone(member: MemberHealth, health: ClusterHealth) -> Tone:
+def _member_row_tone(member: MemberHealth, health: ClusterHealth) -> Tone:
     if member.role is Role.DOWN or member.alarms or member.evidence.conflict:
         return "bad"
     if member.role is Role.NOT_READY or any(finding.subject == member.name for finding in health.findings):

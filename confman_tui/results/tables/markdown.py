@@ -15,7 +15,7 @@ def escaped(text: str) -> str:
 
 
 def as_markdown(table: Table) -> str:
-    """Render a table with its title and notes. The last cell of a good or bad row is bold."""
+    """Render a table with its title and notes. The last cell is bold in rows whose tone is ``good`` or ``bad``."""
     heading = table.heading or ("", "")
     rows = [list(map(escaped, row)) for row in table.rows]
     for row, tone in zip(rows, table.tones, strict=False):

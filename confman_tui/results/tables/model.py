@@ -9,10 +9,11 @@ from typing import Literal
 from confman_tui.results.formatting import one_line, wrap_for_terminal
 
 WIDTH = 100
-"""The greatest width of a printed table, in columns of the terminal."""
+"""In terminal columns."""
 
 Tone = Literal["good", "bad", "warn", "plain"]
 Pair = tuple[str, object] | tuple[str, object, Tone]
+"""A row of a two-column table: (name, value) or (name, value, colour tone)."""
 
 
 @dataclass(slots=True)
@@ -26,7 +27,7 @@ class Table:
     notes: Sequence[str] = ()
     """Sentences below the table; empty strings are dropped."""
     texts: int = 1
-    """The number of left-aligned text columns; the remaining columns are numbers."""
+    """The number of leading columns that are left-aligned text; the remaining columns are numbers."""
     tones: Sequence[Tone] = ()
     """The colour of each row, or empty for no colours. A word or symbol in the row must convey the same meaning."""
     optional_columns: Sequence[str] = ()
@@ -42,7 +43,7 @@ class Table:
 
     @classmethod
     def of_pairs(cls, title: str, *pairs: Pair, notes: Sequence[str] = ()) -> Table:
-        """Build a table from (name, value) or (name, value, colour tone) tuples, omitting those with a falsy value."""
+        """Build a two-column table, omitting the pairs with a falsy value."""
         known = [pair for pair in pairs if pair[1]]
         tones: list[Tone] = [pair[2] if len(pair) == 3 else "plain" for pair in known]
         return cls(title, (), [(pair[0], str(pair[1])) for pair in known], notes, 2, tones)

@@ -1,4 +1,4 @@
-"""The results of a workload, per operation."""
+"""Tables of a workload's requests, failures, throughput and latency per operation, such as get or put."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from confman_tui.results.tables.model import NO_TABLE, Table
 from confman_tui.settings.workload import OperationKind
 
 _HEADING = ("operation", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms")
-_PUT_GET = {OperationKind.GET, OperationKind.PUT}
+_PLAIN_OPERATION_KINDS = {OperationKind.GET, OperationKind.PUT}
 
 
 def operations_table(result: ScenarioResult) -> Table:
-    """Tabulate each operation or locustfile request name; empty for plain built-in scenarios."""
+    """Tabulate each operation or locustfile request name; empty for built-in scenarios that only get and put."""
     outcome = result.outcome
-    if not result.workload and (len(outcome.operations) == 1 or outcome.operations.keys() <= _PUT_GET):
+    if not result.workload and (len(outcome.operations) == 1 or outcome.operations.keys() <= _PLAIN_OPERATION_KINDS):
         return NO_TABLE
     seconds = max(outcome.ended - outcome.started, 1e-9)
     rows = [

@@ -18,18 +18,18 @@ def peak_lines(results: Sequence[ScenarioResult]) -> list[str]:
     for kind in ("read", "write"):
         best = max(unpaced, key=lambda result: _successful_rps(result, kind), default=None)
         if best is not None and _successful_rps(best, kind) > 0:
-            how = f"{one_line(best.name, 40)}: {_users_text(best)} without think time" if best.users else best.name
+            how = f"{one_line(best.name, 40)}: {_user_count_text(best)} without think time" if best.users else best.name
             lines.append(f"peak {kind} throughput: {rate(_successful_rps(best, kind))} req/s ({how})")
-    return [*lines, *_ratio_lines(unpaced)]
+    return [*lines, *_read_write_ratio_lines(unpaced)]
 
 
-def _successful_rps(result: ScenarioResult, kind: str) -> float:
+def _successful_rps(result: ScenarioResult, read_or_write: str) -> float:
     lasted = result.outcome.ended - result.outcome.started
-    done = result.outcome.reads_ok if kind == "read" else result.outcome.writes_ok
+    done = result.outcome.reads_ok if read_or_write == "read" else result.outcome.writes_ok
     return done / lasted if lasted > 0 else 0.0
 
 
-def _ratio_lines(results: Sequence[ScenarioResult]) -> list[str]:
+def _read_write_ratio_lines(results: Sequence[ScenarioResult]) -> list[str]:
     pairs = [
         (read, write)
         for read in results
@@ -43,12 +43,12 @@ def _ratio_lines(results: Sequence[ScenarioResult]) -> list[str]:
     read, write = max(pairs, key=lambda pair: _successful_rps(pair[0], "read"))
     ratio = three_digits(_successful_rps(read, "read") / _successful_rps(write, "write"))
     which = f"{one_line(read.name, 40)} to {one_line(write.name, 40)}"
-    return [f"reads to writes, {_users_text(read)} each, without think time: {ratio} ({which})"]
+    return [f"reads to writes, {_user_count_text(read)} each, without think time: {ratio} ({which})"]
 
 
 def _built_in_scenario(result: ScenarioResult) -> Scenario | None:
     return by_name(result.catalogue_name) if result.catalogue_name in names() else None
 
 
-def _users_text(result: ScenarioResult) -> str:
+def _user_count_text(result: ScenarioResult) -> str:
     return f"{result.users} user{'s' * (result.users != 1)}"

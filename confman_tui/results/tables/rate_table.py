@@ -1,4 +1,4 @@
-"""Formats the trials of a capacity search as a table, and summarizes a series of rates."""
+"""Formats the trials of a capacity search as a table, and summarizes a series of runs at rising request rates."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from confman_tui.results.thresholds.objective import fell_behind
 _OUTCOMES = {TrialOutcome.SUSTAINED: "✔ sustained", TrialOutcome.GENERATOR: "▲ generator limit"}
 
 
-def trials_table(series: RunSeries, found: Capacity) -> Table:
+def trials_table(series: RunSeries, capacity: Capacity) -> Table:
     rows = []
-    for number, (point, trial) in enumerate(zip(series.points, found.trials, strict=False), start=1):
+    for number, (point, trial) in enumerate(zip(series.points, capacity.trials, strict=False), start=1):
         outcome = point.results[0].outcome
         text = _OUTCOMES.get(trial.outcome) or f"{'-' if trial.outcome is TrialOutcome.VOID else '✖'} {trial.reason}"
         latencies = map(milliseconds, (outcome.p50_us, outcome.p99_us, outcome.max_us))

@@ -35,7 +35,7 @@ from confman_tui.results.tables.sentences import (
 from confman_tui.results.thresholds.text import threshold_lines
 
 _HEADING = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")
-_LEGEND = "req/s and latency: successful requests only; keys: in the cluster when the scenario started"
+_COLUMN_LEGEND = "req/s and latency: successful requests only; keys: in the cluster when the scenario started"
 _OPEN_LOOP_LEGEND = "at a fixed rate, latency counts from the scheduled time; uncorrected: from the time of sending"
 
 
@@ -55,11 +55,11 @@ def results_table(results: Sequence[ScenarioResult], *, verbose: bool = True) ->
             *(_measurement_notes(of_tier) if verbose else ()),
         ]
         title = [f"tier {one_line(tier, 20)}"] * verbose
-        table = [Table("", _HEADING, _rows(of_tier)).text(), *_spread_tables(of_tier)]
+        table = [Table("", _HEADING, _rows(of_tier)).text(), *_repeat_statistics_lines(of_tier)]
         blocks.append(
             "\n".join([*title, *table, *[""] * bool(lines), *(wrap_for_terminal(line, WIDTH) for line in lines)])
         )
-    legends = [_LEGEND] * verbose
+    legends = [_COLUMN_LEGEND] * verbose
     if any(result.outcome.uncorrected is not None for result in results):
         legends.append(_OPEN_LOOP_LEGEND)
     return "\n".join(["\n\n".join(blocks), *legends])
@@ -109,7 +109,7 @@ def _warnings(results: Sequence[ScenarioResult]) -> list[str]:
 
 
 def _generator_bound_lines(results: Sequence[ScenarioResult], *, each: bool) -> list[str]:
-    """List the scenarios limited by the load generator: one line per scenario if ``each`` is set, else one for all."""
+    """Warn about the scenarios whose throughput was limited by the load generator."""
     bound = [(result.name, result.generator_bound) for result in results if result.generator_bound]
     if each or not bound:
         return [f"▲ {generator_bound_line(name, limit)}" for name, limit in bound]
@@ -128,7 +128,7 @@ def _measurement_notes(results: Sequence[ScenarioResult]) -> list[str]:
     return notes
 
 
-def _spread_tables(results: Sequence[ScenarioResult]) -> list[str]:
+def _repeat_statistics_lines(results: Sequence[ScenarioResult]) -> list[str]:
     tables = [table.text() for result in results if (table := repeat_statistics_table(result))]
     about = "95 % confidence: of the mean, by Student's t over the runs; the rows above are of the last run"
     return ["", *tables, about] if tables else []

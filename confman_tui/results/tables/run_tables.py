@@ -35,6 +35,7 @@ _PERCENTILES = (
     *(("p50", 50.0, "p50_us"), ("p90", 90.0, "p90_us"), ("p95", 95.0, "p95_us"), ("p99", 99.0, "p99_us")),
     *(("p99.9", 99.9, "p999_us"), ("p99.99", 99.99, "p9999_us"), ("max", 100.0, "max_us")),
 )
+"""The (label, percentile, name of the result's field) of each row of the latency table."""
 _GAUGE_LABELS = {
     "engine_cpu": "cpu load thread, %",
     "engine_wait": "waiting for CPU, %",
@@ -50,8 +51,8 @@ _PERCENT_GAUGES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
 _MAX_DETAIL_LINES = 20
 
 
-def format_measure(measure: str, value: float | None) -> str:
-    return rate(value) if measure == "rps" else milliseconds(value)
+def format_measure(metric: str, value: float | None) -> str:
+    return rate(value) if metric == "rps" else milliseconds(value)
 
 
 def run_table(result: ScenarioResult) -> Table:
@@ -146,21 +147,22 @@ def repeat_statistics_table(result: ScenarioResult) -> Table:
     return Table("Spread", heading, rows, optional_columns=("mad", "mean", "±", "min", "max"))
 
 
-def confidence_margin_text(result: ScenarioResult, measure: str) -> str:
+def confidence_margin_text(result: ScenarioResult, metric: str) -> str:
     """Format half of a metric's confidence interval as a percentage of its mean."""
-    one = spreads(result).get(measure)
+    one = spreads(result).get(metric)
     return f"{(one.ci95_high / one.mean - 1) * 100:.1f} %" if one and one.ci95_high and one.mean else NOTHING
 
 
-def failures_table(failed: Mapping[Cause, int], texts: Mapping[str, int], requests: int) -> Table:
-    found = dict(failure_rows(failed, texts))
+def failures_table(failed: Mapping[Cause, int], errors: Mapping[str, int], requests: int) -> Table:
+    found = dict(failure_rows(failed, errors))
     rows = [(cause, count(many), per_cent(many, requests)) for cause, many in found.items()]
-    notes = [f"{texts[text]:,} × {text}" for text in sorted(texts, key=lambda one: -texts[one]) if text not in found]
+    notes = [f"{errors[text]:,} × {text}" for text in sorted(errors, key=lambda one: -errors[one]) if text not in found]
     heading = ("cause", "requests", "of all")
     return Table("Failures by cause", heading, rows, notes[:_MAX_DETAIL_LINES], tones=["bad"] * len(rows))
 
 
 def nodes_table(result: ScenarioResult, name: NodeNamer = node_display_name) -> Table:
+    """Tabulate each node's reads, writes, failures and latency; only request counts if the rest was not recorded."""
     outcome, lasted = result.outcome, max(result.outcome.ended - result.outcome.started, 1e-9)
     if not outcome.by_node:
         return requests_per_node_table(outcome.per_node, name)
@@ -192,6 +194,7 @@ def thresholds_table(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Table
 
 
 def verification_table(v: Verification | None, name: NodeNamer = node_display_name) -> Table:
+    """Tabulate the durability check ``v``, which read the acknowledged writes back after the run."""
     if v is None:
         return NO_TABLE
     broken: list[Pair] = [

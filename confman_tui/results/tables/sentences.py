@@ -20,13 +20,7 @@ READS_LABELS = {
     Reads.LEADER: "the leader",
     Reads.FOLLOWERS: "the followers",
 }
-MEASURE_LABELS = {
-    "rps": "req/s",
-    "p50_us": "p50 ms",
-    "p95_us": "p95 ms",
-    "p99_us": "p99 ms",
-    "max_us": "max ms",
-}
+MEASURE_LABELS = {"rps": "req/s", "p50_us": "p50 ms", "p95_us": "p95 ms", "p99_us": "p99 ms", "max_us": "max ms"}
 _MIN_MONITORING_SHARE = 0.01
 """The load that monitoring adds is mentioned above this share of the requests."""
 
@@ -46,11 +40,11 @@ def nodes_notes(result: ScenarioResult) -> list[str]:
     return [f"{label}: {_read_shares_text(read)}" if label else f"reads from {_read_shares_text(read)}"]
 
 
-def _read_shares_text(read: Sequence[NodeOutcome]) -> str:
-    if len(read) == 1:
-        return node_display_name(read[0].node)
-    whole = sum(node.reads for node in read)
-    return ", ".join(f"{node_display_name(node.node)} {per_cent(node.reads, whole)}" for node in read)
+def _read_shares_text(nodes: Sequence[NodeOutcome]) -> str:
+    if len(nodes) == 1:
+        return node_display_name(nodes[0].node)
+    whole = sum(node.reads for node in nodes)
+    return ", ".join(f"{node_display_name(node.node)} {per_cent(node.reads, whole)}" for node in nodes)
 
 
 def rate_note(result: ScenarioResult) -> str:
@@ -116,8 +110,8 @@ def redirect_notes(result: ScenarioResult) -> list[str]:
     return [f"served after a redirect: {some}; redirects added {cost}"]
 
 
-def generator_bound_line(name: str, bound: GeneratorBound) -> str:
-    line = f"{name}: generator-bound for {bound.seconds} s, not the cluster's limit: {bound.reason}"
+def generator_bound_line(scenario: str, bound: GeneratorBound) -> str:
+    line = f"{scenario}: generator-bound for {bound.seconds} s, not the cluster's limit: {bound.reason}"
     return f"{line}; try {bound.advice}" if bound.advice else line
 
 
@@ -141,6 +135,7 @@ def _rate_and_latency_text(rps: float, p50_us: int | None, p99_us: int | None) -
 
 
 def change_text(change: Change) -> str:
+    """Describe a metric's change since the previous run, and whether the change exceeds run-to-run noise."""
     name = MEASURE_LABELS[change.measure].removesuffix(" ms")
     more, less = ("more", "less") if change.measure == "rps" else ("longer", "shorter")
     size = f"{abs(change.change) * 100:.1f} % {more if change.change >= 0 else less}"
@@ -182,7 +177,7 @@ def protocol_remarks(results: Sequence[ScenarioResult]) -> list[str]:
 
 
 def system_caveat_lines(results: Sequence[ScenarioResult], *, verbose: bool = True) -> list[str]:
-    """Return the system's caveats; ``verbose`` adds the protocol and whether the demo cluster fsyncs."""
+    """Return the Raft system's caveats; ``verbose`` adds the protocol and whether the demo cluster fsyncs."""
     lines = list(dict.fromkeys(text for result in results for text in result.remarks))
     if not verbose:
         return [text for text in lines if text not in protocol_remarks(results)]

@@ -26,6 +26,7 @@ _PARTIAL_BLOCK_CHARS = " ▏▎▍▌▋▊▉█"
 
 
 def step_value_text(kind: SeriesKind, value: int) -> str:
+    """Format the varied parameter's value in one step of a series, such as ``10 users`` or ``500/s``."""
     if kind is SeriesKind.PAYLOAD:
         return format_size(value)
     if kind in (SeriesKind.RATE, SeriesKind.CAPACITY):
@@ -96,11 +97,11 @@ def _latency_slope_summary(series: RunSeries, scenario: str) -> HeadlineMetric |
     return HeadlineMetric.with_detail(HeadlineTopic.P99, text, unknown) if slopes else None
 
 
-def slope_text(line: LinearFit) -> str:
-    if line.slope_margin is None:
-        return f"{line.slope:+.3f}"
-    noise = " (within the noise)" if abs(line.slope) <= line.slope_margin else ""
-    return f"{line.slope:+.3f} ± {line.slope_margin:.3f}{noise}"
+def slope_text(fit: LinearFit) -> str:
+    if fit.slope_margin is None:
+        return f"{fit.slope:+.3f}"
+    noise = " (within the noise)" if abs(fit.slope) <= fit.slope_margin else ""
+    return f"{fit.slope:+.3f} ± {fit.slope_margin:.3f}{noise}"
 
 
 def insignificant_change_lines(series: RunSeries) -> list[str]:
@@ -119,8 +120,8 @@ def insignificant_change_lines(series: RunSeries) -> list[str]:
     return lines
 
 
-def text_bar(share: float, width: int = _BAR_WIDTH) -> str:
-    eighths = round(max(0.0, min(1.0, share)) * width * 8)
+def text_bar(filled_fraction: float, width: int = _BAR_WIDTH) -> str:
+    eighths = round(max(0.0, min(1.0, filled_fraction)) * width * 8)
     full, rest = divmod(eighths, 8)
     return ("█" * full + (_PARTIAL_BLOCK_CHARS[rest] if rest else "")).ljust(width)
 
@@ -160,12 +161,12 @@ def _threshold_lines(series: RunSeries) -> list[str]:
     return ["thresholds:", *lines] if lines else []
 
 
-def steps_table(series: RunSeries, name: str) -> Table:
+def steps_table(series: RunSeries, scenario: str) -> Table:
     if series.capacity is not None:
         return trials_table(series, series.capacity)
     of_entries = series.kind is SeriesKind.ENTRIES
     drawn = "p50_us" if of_entries else "rps"
-    pairs = [(point, result) for point in series.points for result in point.results if result.name == name]
+    pairs = [(point, result) for point in series.points for result in point.results if result.name == scenario]
     repeated = any(result.repeats for _, result in pairs)
     head = [str(series.kind), "req/s", *(["± 95 %"] if repeated else []), "p50".ljust(_BAR_WIDTH) if of_entries else ""]
     rows = []
@@ -188,4 +189,4 @@ def steps_table(series: RunSeries, name: str) -> Table:
             )
         )
     heading = (*head, "p50 ms", "p95 ms", "p99 ms", "max ms", "failed")
-    return Table(f"Steps of {name}", heading, rows, optional_columns=(head[-1], "max ms", "p95 ms", "p50 ms"))
+    return Table(f"Steps of {scenario}", heading, rows, optional_columns=(head[-1], "max ms", "p95 ms", "p50 ms"))

@@ -41,13 +41,13 @@ def threshold_result(
 
 
 def check_value(threshold: Threshold, value: float | None, why: str = "") -> ThresholdResult:
-    """Return passed or failed for a value, or unknown with the reason ``why`` for None."""
+    """Check a value against the threshold. If the value is None, the result is unknown, with the reason ``why``."""
     if value is None:
         return threshold_result(threshold, ThresholdState.UNKNOWN, None, why)
     return threshold_result(threshold, ThresholdState.HELD if threshold.passes(value) else ThresholdState.BROKEN, value)
 
 
-class Requests(Protocol):
+class RequestStatistics(Protocol):
     """Statistics of the requests that a threshold applies to: the successes and failures within ``seconds``."""
 
     ok: int
@@ -61,8 +61,8 @@ class Requests(Protocol):
         """Return a latency percentile of successful requests in µs; None if unknown."""
 
 
-class _ResultRequests:
-    def __init__(self, result: ScenarioResult, of: Selection) -> None:
+class _FinishedRunStatistics:
+    def __init__(self, result: ScenarioResult, selection: Selection) -> None:
         outcome = result.outcome
         every_ok = outcome.requests - outcome.failures
         totals: dict[Selection, tuple[int, int, str]] = {
@@ -71,9 +71,9 @@ class _ResultRequests:
             RequestGroup.WRITES: (outcome.writes_ok, outcome.writes_failed, outcome.write_histogram),
             **{kind: (part.ok, part.failures, part.histogram) for kind, part in outcome.operations.items()},
         }
-        parts = [totals.get(of, (0, 0, ""))]
-        if isinstance(of, NamedRequests):
-            parts = [(part.ok, part.failures, part.histogram) for part in of.matching_rows(outcome.named)]
+        parts = [totals.get(selection, (0, 0, ""))]
+        if isinstance(selection, NamedRequests):
+            parts = [(part.ok, part.failures, part.histogram) for part in selection.matching_rows(outcome.named)]
         self.ok, self.failed = sum(part[0] for part in parts), sum(part[1] for part in parts)
         self._histograms = tuple(part[2] for part in parts)
         self.seconds = outcome.ended - outcome.started
@@ -97,8 +97,7 @@ class _ResultRequests:
 
 @lru_cache(maxsize=8)
 def _merged_buckets(histograms: tuple[str, ...]) -> Mapping[int, int]:
-    """Decode and merge histograms into counts by latency. Each latency is a bucket's upper bound, at most 0.1 %
-    high."""
+    """Merge encoded histograms into counts by latency in µs (the bucket's upper bound, up to 0.1 % too high)."""
     return merged_latencies(decode_buckets(histogram) for histogram in histograms if histogram)
 
 
@@ -122,12 +121,12 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
             "no writes: the run only reads, and --probe is off" if not outcome.named else "--probe is off",
         )
     outages = [one.seconds for one in result.outages if one.start + one.seconds > outcome.started]
-    requests = _ResultRequests(result, threshold.definition.selection)
+    requests = _FinishedRunStatistics(result, threshold.definition.selection)
     value = threshold_value(threshold, requests, outages, result.elections, outcome.not_started, outcome.schedule_lag_s)
     return check_value(threshold, value, "" if value is not None else _why_unknown(threshold, requests))
 
 
-def _why_unknown(threshold: Threshold, requests: Requests) -> str:
+def _why_unknown(threshold: Threshold, requests: RequestStatistics) -> str:
     if threshold.definition.family is Family.ELECTIONS:
         by_cause = threshold.aggregation in ELECTION_CAUSES
         return "the causes of its elections were not checked" if by_cause else "no election showed this step"
@@ -139,18 +138,19 @@ def _why_unknown(threshold: Threshold, requests: Requests) -> str:
 
 def threshold_value(
     threshold: Threshold,
-    requests: Requests | None,
+    requests: RequestStatistics | None,
     outages: Sequence[float] = (),
     elections: Sequence[Election] = (),
     not_started: int = 0,
     late_s: float = 0.0,
 ) -> float | None:
-    """Return the value to check; None without data. ``outages`` are downtimes in seconds, ``late_s`` the send delay."""
+    """Return the measured value of the threshold's metric; None without data. ``outages`` are write downtimes in
+    seconds, ``not_started`` counts scheduled requests that were never sent, and ``late_s`` is the max send delay."""
     match threshold.definition.family:
         case Family.LATENCY | Family.FAILURES if requests is not None:
             return _request_value(threshold, requests)
         case Family.OUTAGES:
-            return aggregated(outages, threshold.aggregation, threshold.rank) or 0.0
+            return aggregate(outages, threshold.aggregation, threshold.rank) or 0.0
         case Family.ELECTIONS:
             return election_value(threshold, elections)
         case Family.SCHEDULE:
@@ -158,7 +158,7 @@ def threshold_value(
     return None
 
 
-def _request_value(threshold: Threshold, requests: Requests) -> float | None:
+def _request_value(threshold: Threshold, requests: RequestStatistics) -> float | None:
     ok, failed = requests.ok, requests.failed
     if threshold.request and not ok + failed and threshold.window_s is None:
         return None  # a mistyped name must not pass
@@ -175,8 +175,8 @@ def _request_value(threshold: Threshold, requests: Requests) -> float | None:
     return requests.mean() if threshold.rank is None else requests.percentile(threshold.rank)
 
 
-def aggregated(values: Sequence[float], aggregation: str, percent: float | None) -> float | None:
-    """Aggregate the values; without any, only ``count`` and ``total`` have a result."""
+def aggregate(values: Sequence[float], aggregation: str, percent: float | None) -> float | None:
+    """Return the count, total, mean (``percent`` is None) or percentile; the last two are None without values."""
     if aggregation == "count":
         return float(len(values))
     if aggregation == "total":
@@ -189,8 +189,8 @@ def aggregated(values: Sequence[float], aggregation: str, percent: float | None)
 
 
 def election_value(threshold: Threshold, elections: Sequence[Election]) -> float | None:
-    """Return an election metric, not counting pauses of a leader that stayed in office. Return None without data, or if
-    the threshold counts a cause and the causes are unknown."""
+    """Return an election metric, ignoring stalls after which the same leader continued. Return None without data, or if
+    the threshold counts the elections of one cause and the causes are unknown."""
     known = [one for one in elections if not one.stalled]
     if threshold.aggregation in ELECTION_CAUSES:
         counts = cause_counts(known)
@@ -198,11 +198,11 @@ def election_value(threshold: Threshold, elections: Sequence[Election]) -> float
     if not threshold.definition.field:
         return float(len(known))
     steps = [value for one in known if (value := getattr(one, threshold.definition.field)) is not None]
-    return aggregated(steps, threshold.aggregation, threshold.rank)
+    return aggregate(steps, threshold.aggregation, threshold.rank)
 
 
 def _verification_value(threshold: Threshold, verified: Verification | None) -> tuple[float | None, str]:
-    """Return a count from the write verification, or None and the reason. Zero counts only if it was conclusive."""
+    """Return (count, "") from the write verification, or (None, reason). A zero needs a conclusive verification."""
     if verified is None:
         return None, "no writes were verified"
     count: int = getattr(verified, threshold.definition.field)
@@ -214,7 +214,7 @@ def _verification_value(threshold: Threshold, verified: Verification | None) -> 
 
 
 def _stale_reads_value(threshold: Threshold, verdict: ReadsVerdict | None) -> tuple[float | None, str]:
-    """Return the count or age of stale reads, or None and the reason. Zero counts only if enough reads were checked."""
+    """Return (count or age in seconds of stale reads, ""), or (None, reason). A zero needs enough checked reads."""
     if verdict is None:
         return None, "the reads were not checked (--check-reads)"
     if not verdict.stale and not verdict.enough:
@@ -229,11 +229,11 @@ def worst(earlier: Sequence[ThresholdResult], latest: Sequence[ThresholdResult])
     whole = [one for one in earlier if one.expression not in latest_names]
     for one in latest:
         before = known.get(one.expression)
-        whole.append(one if before is None else _worse(before, one))
+        whole.append(one if before is None else _worse_result(before, one))
     return tuple(whole)
 
 
-def _worse(before: ThresholdResult, latest: ThresholdResult) -> ThresholdResult:
+def _worse_result(before: ThresholdResult, latest: ThresholdResult) -> ThresholdResult:
     if _SEVERITY[latest.state] != _SEVERITY[before.state]:
         return max(before, latest, key=lambda one: _SEVERITY[one.state])
     if latest.value is None or before.value is None:
@@ -246,6 +246,7 @@ def _worse(before: ThresholdResult, latest: ThresholdResult) -> ThresholdResult:
 
 
 def recheck_verification(before: Sequence[ThresholdResult], verification: Verification) -> tuple[ThresholdResult, ...]:
+    """Recheck the thresholds on verified writes against a later verification, keeping each one's worse result."""
     thresholds = []
     for known in before:
         try:

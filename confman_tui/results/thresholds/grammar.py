@@ -1,4 +1,4 @@
-"""Parses thresholds and writes them back as text. Pure.
+"""Parses thresholds and writes them back as text. No I/O.
 
 The grammar is k6's (its documentation, "Thresholds": an aggregation, an operator, a number) with the metric in front.
 Units, windows, the scenario and ``abort`` are additions::
@@ -10,9 +10,9 @@ Units, windows, the scenario and ``abort`` are additions::
     number      = digits ["." digits]
     unit        = "us" | "ms" | "s" | "%"
 
-Spaces are allowed between all of these, and letters of any case. Numbers may have the marks that those of flags may
-have. A latency without a unit is in milliseconds, as in k6; any other time needs its unit. A share is 0 to less than 1,
-or has a ``%``.
+Spaces are allowed between all of these, and letters of any case. Numbers may have the same digit separators as in
+command-line options. A latency without a unit is in milliseconds, as in k6; any other time needs its unit. A ratio is a
+fraction below 1, or a percentage with ``%``.
 """
 
 from __future__ import annotations
@@ -37,23 +37,23 @@ OPERATORS: dict[str, Callable[[float, float], bool]] = {
     "==": operator.eq,
     "!=": operator.ne,
 }
-FOR_ALL = "all"
+ALL_SCENARIOS = "all"
 """The scenario name that applies a threshold to all scenarios, which is the same as naming none."""
 MAX_WINDOW_S = 600
 _MICROSECONDS_PER_UNIT = {"us": Decimal(1), "ms": Decimal(1000), "s": Decimal(1_000_000)}
-_NUMBER = re.compile(r"[0-9]+(?:[.,_][0-9]+| [0-9]{3}(?![0-9]))*")
-_PERCENT = re.compile(r"[0-9]+(?:[.,][0-9]+)?")
+_NUMBER_RE = re.compile(r"[0-9]+(?:[.,_][0-9]+| [0-9]{3}(?![0-9]))*")
+_PERCENTILE_RE = re.compile(r"[0-9]+(?:[.,][0-9]+)?")
 _MAX_PERCENT_DECIMALS = 4
-_WORD = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
-_SCENARIO = re.compile(r"([^:<>=!\[\]()%{]*):")
-_NAME = re.compile(r"\{ *name *:(.+)\}", re.IGNORECASE)
+_WORD_RE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
+_SCENARIO_RE = re.compile(r"([^:<>=!\[\]()%{]*):")
+_NAME_RE = re.compile(r"\{ *name *:(.+)\}", re.IGNORECASE)
 _METRICS_WITH_NAMES = ("requests", "failures")
-_SPACES = re.compile(r"[ \t]*")
-_UNIT = re.compile(r"%|[^\W\d_]+")
+_SPACES_RE = re.compile(r"[ \t]*")
+_UNIT_RE = re.compile(r"%|[^\W\d_]+")
 
 
 class ThresholdError(ValueError):
-    """An invalid threshold. The text has the column, what is wrong and what is allowed."""
+    """An invalid threshold ``text``, with the problem ``why`` at index ``at``. The message says what is allowed."""
 
     def __init__(self, text: str, at: int, why: str) -> None:
         found = text[at : at + 12].strip()
@@ -94,6 +94,7 @@ class Threshold:
 
     @property
     def aggregate_name(self) -> str:
+        """The metric with its aggregation, such as ``write.p(99)``."""
         argument = f"({self.percent:.7g})" if self.percent is not None else ""
         name = f"{{name:{self.request}}}" * bool(self.request)
         return f"{self.metric}{name}.{self.aggregation}{argument}"
@@ -118,6 +119,7 @@ class Threshold:
 
     @property
     def limit(self) -> float:
+        """The limit converted to `measured_in`."""
         if self.measured_in is Unit.MICROSECONDS:
             return float(self.amount * _MICROSECONDS_PER_UNIT[self.unit or "ms"])
         if self.measured_in is Unit.SECONDS:
@@ -129,8 +131,8 @@ class Threshold:
 
 
 def parse(text: str, workload: str = "", *more: str) -> Threshold:
-    """Parse a threshold. Its scenario may also be ``workload`` or one of ``more``. Raises ThresholdError."""
-    return _Parser(text, (workload, *more)).threshold()
+    """Parse a threshold; ``workload`` and ``more`` name the user-defined scenarios. Raises ThresholdError."""
+    return _Parser(text, (workload, *more)).parse_threshold()
 
 
 def parse_saved(expression: str) -> Threshold:
@@ -146,13 +148,13 @@ class _Parser:
         self._selected_request_name = ""
         self._position = 0
 
-    def threshold(self) -> Threshold:
+    def parse_threshold(self) -> Threshold:
         scenario = self._scenario()
-        metric, aggregation, percent = self._metric_and_aggregation()
-        window_s = self._window(metric)
-        sign = self._operator()
-        amount, unit = self._limit(metric.units[aggregation])
-        abort = self._abort()
+        metric, aggregation, percent = self._parse_metric_and_aggregation()
+        window_s = self._parse_window_seconds(metric)
+        sign = self._parse_operator()
+        amount, unit = self._parse_amount_and_unit(metric.units[aggregation])
+        abort = self._parse_abort_flag()
         return Threshold(
             metric.name,
             aggregation,
@@ -170,7 +172,7 @@ class _Parser:
         return ThresholdError(self._text, self._position if at is None else at, why)
 
     def _skip_spaces(self) -> None:
-        spaces = _SPACES.match(self._text, self._position)
+        spaces = _SPACES_RE.match(self._text, self._position)
         assert spaces is not None
         self._position = spaces.end()
 
@@ -188,32 +190,33 @@ class _Parser:
     def _scenario(self) -> str | None:
         self._skip_spaces()
         at = self._position
-        match = _SCENARIO.match(self._text, at)
+        match = _SCENARIO_RE.match(self._text, at)
         if match is None:
             return None
         self._position = match.end()
         name = match[1].strip()
-        if name == FOR_ALL:
+        if name == ALL_SCENARIOS:
             return None
-        if not is_scenario(name) and scenarios.name_with_users(name, 1) not in {
+        if not is_built_in_scenario(name) and scenarios.name_with_users(name, 1) not in {
             scenarios.name_with_users(one, 1) for one in self._workloads
         }:
-            known = (*scenarios.names(), scenarios.DRILL_NAME, FOR_ALL, *self._workloads)
-            raise self._error(f"there is no such scenario; {_suggestion_text(name, known)}", at)
+            known = (*scenarios.names(), scenarios.DRILL_NAME, ALL_SCENARIOS, *self._workloads)
+            raise self._error(f"there is no such scenario; {_did_you_mean_text(name, known)}", at)
         return name
 
-    def _metric_and_aggregation(self) -> tuple[Metric, str, float | None]:
+    def _parse_metric_and_aggregation(self) -> tuple[Metric, str, float | None]:
+        """Return (metric, aggregation name, the N of ``p(N)`` or None)."""
         self._skip_spaces()
         start = self._position
         words: list[tuple[str, int]] = []
         while True:
             self._skip_spaces()
-            at, word = self._position, self._take(_WORD)
+            at, word = self._position, self._take(_WORD_RE)
             if not word:
                 raise self._error("a metric is expected, such as write.p(99)")
             words.append((word, at))
             if self._text.startswith("{", self._position):
-                self._request_name(".".join(word for word, _ in words))
+                self._parse_request_name(".".join(word for word, _ in words))
             if not self._take("."):
                 break
         aggregation, at = words.pop()
@@ -222,27 +225,27 @@ class _Parser:
             if aggregation in BY_NAME:
                 allowed = ", ".join(BY_NAME[aggregation].shown_aggregations)
                 raise self._error(f"{aggregation} needs an aggregation after a dot: one of {allowed}")
-            raise self._error(f"it must follow a metric and a dot; {_suggestion_text('', BY_NAME)}", start)
+            raise self._error(f"it must follow a metric and a dot; {_did_you_mean_text('', BY_NAME)}", start)
         metric = BY_NAME.get(name)
         if metric is None:
-            raise self._error(f"there is no metric {quote_input(name)}; {_suggestion_text(name, BY_NAME)}", start)
+            raise self._error(f"there is no metric {quote_input(name)}; {_did_you_mean_text(name, BY_NAME)}", start)
         if aggregation not in metric.units:
             known = metric.shown_aggregations
-            raise self._error(f"{name} has no {quote_input(aggregation)}; {_suggestion_text(aggregation, known)}", at)
-        percent = self._percent() if aggregation == PERCENTILE else None
+            raise self._error(f"{name} has no {quote_input(aggregation)}; {_did_you_mean_text(aggregation, known)}", at)
+        percent = self._parse_percentile() if aggregation == PERCENTILE else None
         return metric, aggregation, percent
 
-    def _request_name(self, metric: str) -> None:
-        written = _NAME.search(self._original_text)
-        if metric not in _METRICS_WITH_NAMES or not self._take(_NAME) or written is None or not written[1].strip():
+    def _parse_request_name(self, metric: str) -> None:
+        match = _NAME_RE.search(self._original_text)
+        if metric not in _METRICS_WITH_NAMES or not self._take(_NAME_RE) or match is None or not match[1].strip():
             raise self._error("a request name is written requests{name:NAME}.p(99) or failures{name:NAME}.rate")
-        self._selected_request_name = written[1].strip()
+        self._selected_request_name = match[1].strip()
 
-    def _percent(self) -> float:
+    def _parse_percentile(self) -> float:
         if not self._take("("):
             raise self._error("a percentile is written p(99)")
         self._skip_spaces()
-        at, number = self._position, self._take(_PERCENT).replace(",", ".")
+        at, number = self._position, self._take(_PERCENTILE_RE).replace(",", ".")
         too_fine = len(number.partition(".")[2]) > _MAX_PERCENT_DECIMALS
         if not number or too_fine or float(number) > 100:
             raise self._error("a percentile is a number from 0 to 100 with at most 4 decimals, such as p(99.9)", at)
@@ -253,7 +256,7 @@ class _Parser:
             raise self._error("the percentile's bracket is not closed by )")
         return float(number)
 
-    def _window(self, metric: Metric) -> int | None:
+    def _parse_window_seconds(self, metric: Metric) -> int | None:
         self._skip_spaces()
         at = self._position
         if not self._take("["):
@@ -267,7 +270,7 @@ class _Parser:
         self._position = match.end()
         return int(match[1])
 
-    def _operator(self) -> str:
+    def _parse_operator(self) -> str:
         if self._take("==="):
             return "=="  # k6 has both with the same meaning
         sign = next((sign for sign in OPERATORS if self._take(sign)), "")
@@ -275,9 +278,9 @@ class _Parser:
             raise self._error(f"one of {' '.join(OPERATORS)} is expected")
         return sign
 
-    def _limit(self, measured_in: Unit) -> tuple[Decimal, str]:
+    def _parse_amount_and_unit(self, measured_in: Unit) -> tuple[Decimal, str]:
         self._skip_spaces()
-        start, number = self._position, self._take(_NUMBER)
+        start, number = self._position, self._take(_NUMBER_RE)
         try:
             amount = numbers.number(number, whole=measured_in is Unit.COUNT)
         except ValueError as error:
@@ -285,7 +288,7 @@ class _Parser:
         if amount is None:
             raise self._error("a number is expected, such as 50 or 0.5", start)
         at, before = self._position, self._text[self._position :]
-        unit = self._take(_UNIT)
+        unit = self._take(_UNIT_RE)
         if unit == "abort" and before[:1] in (" ", "\t"):
             self._position, unit = at, ""
         times = measured_in in (Unit.MICROSECONDS, Unit.SECONDS)
@@ -303,7 +306,7 @@ class _Parser:
             raise self._error("1 can mean 1% or all, which is 100%; write one of these", start)
         return amount.normalize(), unit
 
-    def _abort(self) -> bool:
+    def _parse_abort_flag(self) -> bool:
         abort = bool(self._take("abort"))
         self._skip_spaces()
         if self._position < len(self._text):
@@ -311,15 +314,15 @@ class _Parser:
         return abort
 
 
-def is_scenario(name: str) -> bool:
-    """Return whether a run can have this name: a scenario's with any number of users, or the drill's."""
+def is_built_in_scenario(name: str) -> bool:
+    """Return whether ``name`` is the drill's, or a built-in scenario's with any user count, such as ``write-25u``."""
     if name == scenarios.DRILL_NAME:
         return True
     users = re.search(r"-([1-9][0-9]{0,5})u$", name)
     return users is not None and any(scenarios.name_with_users(one, int(users[1])) == name for one in scenarios.names())
 
 
-def _suggestion_text(word: str, known: Iterable[str]) -> str:
+def _did_you_mean_text(word: str, known: Iterable[str]) -> str:
     names = tuple(known)
     close = closest(word, names) if word else None
     hint = f"did you mean {close}? K" if close else "k"

@@ -1,4 +1,4 @@
-"""The text of ``--help-thresholds``: the form of a threshold, and all metrics."""
+"""The text of ``--help-thresholds``: the threshold syntax and the available metrics."""
 
 from __future__ import annotations
 

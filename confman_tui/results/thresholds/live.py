@@ -26,12 +26,11 @@ _MONOTONIC_AGGREGATIONS = frozenset({"count", "total", "max", *ELECTION_CAUSES})
 
 
 @dataclass(slots=True)
-class _Windows:
-    """Counts how many complete sliding windows of one threshold were checked (``full``) and how many failed."""
+class _WindowTally:
+    """Counts the complete sliding windows of one threshold that were checked, had no data, or failed."""
 
     full: int = 0
     empty: int = 0
-    """The number of windows without data."""
     failed: int = 0
     first_failure_s: float = 0.0
     """The end of the first failed window, in seconds from the run's start."""
@@ -67,7 +66,7 @@ class _ThresholdTracker:
     threshold: Threshold
     requests: RequestWindow | None
     """The statistics of the selected requests; None if the threshold is not about requests."""
-    windows: _Windows = field(default_factory=_Windows)
+    windows: _WindowTally = field(default_factory=_WindowTally)
     current: ThresholdResult | None = None
     aborted: ThresholdResult | None = None
     """The result at the moment when the threshold aborted the run."""
@@ -113,14 +112,14 @@ class LiveThresholds:
                 if whole[threshold.definition.selection, threshold.window_s]:
                     one.current = self._check_window(one)
             else:
-                one.current = self._check_run(one, sample, outages, elections)
+                one.current = self._check_whole_run(one, sample, outages, elections)
             if one.current is not None and one.current.state is ThresholdState.BROKEN and not one.has_failed:
                 one.has_failed = True
                 news.append(one.current)
         return tuple(news)
 
     def abort(self) -> ThresholdResult | None:
-        """Return the first failed ``abort`` threshold, which ends the run; None if none failed, and on later calls."""
+        """Return the first failed threshold that aborts the run; None if none failed, and on later calls."""
         if any(one.aborted for one in self._trackers):
             return None
         for one in self._trackers:
@@ -130,13 +129,12 @@ class LiveThresholds:
         return None
 
     def final(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
-        """Return each threshold's result for the finished run."""
         ended = []
         for one in self._trackers:
             last = (
                 check_against_result(one.threshold, result)
                 if one.threshold.window_s is None
-                else self._final_windows(one)
+                else self._final_windowed_result(one)
             )
             named = one.threshold.definition.selection
             if isinstance(named, NamedRequests) and not named.matching_rows(result.outcome.named):
@@ -150,27 +148,27 @@ class LiveThresholds:
 
     # -- one threshold
 
-    def _check_window(self, one: _ThresholdTracker) -> ThresholdResult:
-        threshold, stretch = one.threshold, one.requests
+    def _check_window(self, tracker: _ThresholdTracker) -> ThresholdResult:
+        threshold, stretch = tracker.threshold, tracker.requests
         assert stretch is not None
         if not stretch.filled:
             return threshold_result(threshold, ThresholdState.OPEN)
         value = threshold_value(threshold, stretch)
-        one.windows.add(threshold, value, self._seconds)
-        if one.windows.failed:
-            worst = one.windows.worst
+        tracker.windows.add(threshold, value, self._seconds)
+        if tracker.windows.failed:
+            worst = tracker.windows.worst
             now_text = (
                 ""
                 if value is None
                 else f"now {format_threshold_value(value, threshold.measured_in, threshold.limit)}, "
             )
-            return threshold_result(threshold, ThresholdState.BROKEN, worst, now_text + one.windows.failure_text)
+            return threshold_result(threshold, ThresholdState.BROKEN, worst, now_text + tracker.windows.failure_text)
         if value is None:
             return threshold_result(threshold, ThresholdState.OPEN)
         return check_value(threshold, value)
 
-    def _final_windows(self, one: _ThresholdTracker) -> ThresholdResult:
-        threshold, windows = one.threshold, one.windows
+    def _final_windowed_result(self, tracker: _ThresholdTracker) -> ThresholdResult:
+        threshold, windows = tracker.threshold, tracker.windows
         if windows.failed:
             return threshold_result(threshold, ThresholdState.BROKEN, windows.worst, windows.failure_text)
         why = ""
@@ -180,11 +178,13 @@ class LiveThresholds:
             why = f"nothing to check in {windows.empty} of {windows.full} windows"
         return check_value(threshold, windows.worst if not why else None, why)
 
-    def _check_run(
-        self, one: _ThresholdTracker, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
+    def _check_whole_run(
+        self, tracker: _ThresholdTracker, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
     ) -> ThresholdResult:
-        threshold = one.threshold
-        value = threshold_value(threshold, one.requests, outages, elections, sample.not_started, self._max_send_delay_s)
+        threshold = tracker.threshold
+        value = threshold_value(
+            threshold, tracker.requests, outages, elections, sample.not_started, self._max_send_delay_s
+        )
         if threshold.definition.family is Family.STALL:
             value = self._longest_client_stall_s
         if value is None or not self._can_check_yet(threshold, value):

@@ -1,4 +1,4 @@
-"""The table of metrics for thresholds, with their aggregations, units and descriptions. Pure."""
+"""The metrics that thresholds can be set on, with their aggregations, units and descriptions."""
 
 from __future__ import annotations
 
@@ -32,28 +32,29 @@ class NamedRequests:
     """A locustfile's requests of one name, as in ``requests{name:login}``."""
 
     name: str
-    """With the request type (``GET login``), or without it for all types."""
+    """The name with the request type (``GET login``), or without a type to match all types."""
 
     def __str__(self) -> str:
         return f"'{self.name}'"
 
     def matching_rows(self, rows: Mapping[str, _Row]) -> list[_Row]:
+        """Return the matching values of statistics that are keyed by request type and name."""
         return [row for label, row in rows.items() if self.name in (label, label.partition(" ")[2])]
 
 
 Selection = RequestGroup | OperationKind | NamedRequests
 
 
-def operation_kinds_of(of: Selection) -> frozenset[OperationKind]:
-    if isinstance(of, OperationKind):
-        return frozenset((of,))
-    if isinstance(of, NamedRequests):
+def operation_kinds_of(selection: Selection) -> frozenset[OperationKind]:
+    if isinstance(selection, OperationKind):
+        return frozenset((selection,))
+    if isinstance(selection, NamedRequests):
         return frozenset()
     return {
         RequestGroup.READS: READ_KINDS,
         RequestGroup.WRITES: WRITE_KINDS,
         RequestGroup.ALL: frozenset(OperationKind),
-    }[of]
+    }[selection]
 
 
 class Family(Enum):
@@ -66,7 +67,7 @@ class Family(Enum):
     """The longest time that one user went without a successful request."""
     ELECTIONS = "elections"
     VERDICT = "verdict"
-    """The verification of writes; known after the run."""
+    """Known only after the run."""
     STALE_READS = "stale reads"
     """The check of reads (``--check-reads``); known after the run."""
     SCHEDULE = "schedule"
@@ -75,8 +76,6 @@ class Family(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Metric:
-    """A metric that thresholds can be set on."""
-
     name: str
     description: str
     family: Family
@@ -85,7 +84,7 @@ class Metric:
     units: Mapping[str, Unit]
     """The unit of each aggregation that the metric supports."""
     field: str = ""
-    """The field of `Election` or `Verification` with its values."""
+    """The field of `Election` or `Verification` that holds the metric's values; empty for other metrics."""
 
     @property
     def supports_windows(self) -> bool:
@@ -96,27 +95,27 @@ class Metric:
         return tuple("p(N)" if word == PERCENTILE else word for word in self.units)
 
 
-def _distribution_units(unit: Unit, **more: Unit) -> dict[str, Unit]:
-    return {**dict.fromkeys(_DISTRIBUTION_AGGREGATIONS, unit), **more}
+def _units_by_aggregation(unit: Unit, **extra_aggregations: Unit) -> dict[str, Unit]:
+    return {**dict.fromkeys(_DISTRIBUTION_AGGREGATIONS, unit), **extra_aggregations}
 
 
-def _latency_metric(name: str, of: RequestGroup | OperationKind, about: str) -> Metric:
-    units = _distribution_units(Unit.MICROSECONDS, rps=Unit.PER_SECOND, count=Unit.COUNT)
-    return Metric(name, f"{about}: latency, rate (rps) and count", Family.LATENCY, of, units)
+def _latency_metric(name: str, selection: RequestGroup | OperationKind, description: str) -> Metric:
+    units = _units_by_aggregation(Unit.MICROSECONDS, rps=Unit.PER_SECOND, count=Unit.COUNT)
+    return Metric(name, f"{description}: latency, rate (rps) and count", Family.LATENCY, selection, units)
 
 
-def _failure_metric(name: str, of: RequestGroup | OperationKind, about: str) -> Metric:
-    return Metric(name, about, Family.FAILURES, of, {"rate": Unit.SHARE, "count": Unit.COUNT})
+def _failure_metric(name: str, selection: RequestGroup | OperationKind, description: str) -> Metric:
+    return Metric(name, description, Family.FAILURES, selection, {"rate": Unit.SHARE, "count": Unit.COUNT})
 
 
-def _election_phase_metric(name: str, field: str, about: str) -> Metric:
+def _election_phase_metric(name: str, field: str, description: str) -> Metric:
     return Metric(
-        f"elections.{name}", about, Family.ELECTIONS, RequestGroup.ALL, _distribution_units(Unit.SECONDS), field
+        f"elections.{name}", description, Family.ELECTIONS, RequestGroup.ALL, _units_by_aggregation(Unit.SECONDS), field
     )
 
 
-def _write_verification_metric(name: str, field: str, about: str) -> Metric:
-    return Metric(name, about, Family.VERDICT, RequestGroup.WRITES, {"count": Unit.COUNT}, field)
+def _write_verification_metric(name: str, field: str, description: str) -> Metric:
+    return Metric(name, description, Family.VERDICT, RequestGroup.WRITES, {"count": Unit.COUNT}, field)
 
 
 METRICS: tuple[Metric, ...] = (
@@ -131,7 +130,7 @@ METRICS: tuple[Metric, ...] = (
         "write downtime: periods with no acknowledged write (0 s if none)",
         Family.OUTAGES,
         RequestGroup.ALL,
-        _distribution_units(Unit.SECONDS, total=Unit.SECONDS, count=Unit.COUNT),
+        _units_by_aggregation(Unit.SECONDS, total=Unit.SECONDS, count=Unit.COUNT),
     ),
     Metric(
         "stall",

@@ -16,12 +16,12 @@ from confman_tui.results.thresholds.text import current_value_text, format_thres
 from confman_tui.settings.scenarios import Scenario
 
 DEFAULT_LATENCY = "requests.p(99)<50ms"
-DEFAULT_FAILURES = "failures.rate<0.1%"
+DEFAULT_FAILURE_THRESHOLD = "failures.rate<0.1%"
 _NO_ELECTION_THRESHOLD = "elections.count==0 abort"
 MAX_BACKLOG_SHARE = 0.03
 """A trial that ends with more than this share of its requests still queued did not keep up."""
 _MAX_BUSY_CONNECTIONS_SHARE = 0.8
-"""There are too few connections if the rate would keep more than this fraction busy even without queueing."""
+"""A trial has too few connections if its rate would keep more than this fraction of them busy without queueing."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,14 +31,15 @@ class Objective:
     thresholds: tuple[Threshold, ...]
     """Checked in each trial; the first is the latency threshold."""
     required: tuple[Threshold, ...]
-    """Throughput thresholds, such as ``write.rps>1000``: checked once, at the rate that was found."""
+    """Thresholds such as ``write.rps>1000``, which are checked only once, at the highest sustained rate."""
     text: str
     """The requirements as shown to the user, such as ``p99 < 50 ms``."""
 
     @classmethod
-    def of(cls, wanted: Iterable[Threshold], scenario: Scenario, step_s: float) -> Objective:
-        """Pick the scenario's thresholds, adding latency and failure defaults. Raises UsageError for a bad window."""
-        given = [replace(one, scenario=None) for one in wanted if applies(one, scenario)]
+    def of(cls, thresholds: Iterable[Threshold], scenario: Scenario, step_s: float) -> Objective:
+        """Build the objective from the scenario's thresholds, with defaults for latency and failures. Raises UsageError
+        for a sliding window on throughput, or longer than a trial's ``step_s`` seconds."""
+        given = [replace(one, scenario=None) for one in thresholds if applies(one, scenario)]
         for one in given:
             if one.window_s is not None and (one.window_s > step_s or _is_throughput(one)):
                 why = "is not possible on throughput" if _is_throughput(one) else "must be no longer than --step"
@@ -48,16 +49,15 @@ class Objective:
             each.insert(0, parse(DEFAULT_LATENCY))
         text = " and ".join(_requirement_text(one, scenario) for one in each)
         if not any(one.definition.family is Family.FAILURES and _covers_all_operations(one, scenario) for one in each):
-            each.append(parse(DEFAULT_FAILURES))
+            each.append(parse(DEFAULT_FAILURE_THRESHOLD))
         return cls((*each, parse(_NO_ELECTION_THRESHOLD)), tuple(filter(_is_throughput, given)), text)
 
     @property
     def latency_s(self) -> float:
-        """The limit of the first latency threshold, in seconds."""
         return self.thresholds[0].limit / 1e6
 
     def unmet(self, best: ScenarioResult) -> tuple[str, ...]:
-        """Describe the throughput thresholds that the best trial fails."""
+        """Return a message for each throughput threshold that the ``best`` trial fails."""
         return tuple(
             threshold_failure_text(result)
             for one in self.required
@@ -84,11 +84,11 @@ class Objective:
             return Trial(rate, TrialOutcome.SUSTAINED)
         if rate * idle_s > _MAX_BUSY_CONNECTIONS_SHARE * result.users and idle_s < self.latency_s:
             return Trial(rate, TrialOutcome.GENERATOR, f"{result.users} connections were too few: try more --users")
-        if _generator_was_busy(result) or (not behind and self._lag_explains_latency(result)):
+        if _generator_was_busy(result) or (not behind and self._event_loop_lag_explains_latency(result)):
             return Trial(rate, TrialOutcome.GENERATOR, f"the generator was the limit: try {_workers_advice(result)}")
         return Trial(rate, TrialOutcome.OVERLOADED, failed[0] if failed else "requests piled up")
 
-    def _lag_explains_latency(self, result: ScenarioResult) -> bool:
+    def _event_loop_lag_explains_latency(self, result: ScenarioResult) -> bool:
         lag = result.generator.gauges.get("hub_lag_ms") if result.generator is not None else None
         if lag is None or lag.max / 1000 < self.latency_s / 2:
             return False
@@ -100,7 +100,7 @@ class Objective:
 
 
 def applies(threshold: Threshold, scenario: Scenario) -> bool:
-    """Return whether a threshold can be checked in the scenario's trials. Election timings can't: trials have none."""
+    """Return whether a threshold can be checked in the scenario's trials; thresholds on election timings can't."""
     metric = threshold.definition
     has_requests = not operation_kinds_of(metric.selection).isdisjoint(scenario.workload.mix)
     of_election = metric.family is Family.ELECTIONS and bool(metric.field)
@@ -108,7 +108,8 @@ def applies(threshold: Threshold, scenario: Scenario) -> bool:
 
 
 def fell_behind(result: ScenarioResult, step_s: float, idle_s: float) -> bool:
-    """Return whether requests piled up, so that a longer run would fail any latency limit."""
+    """Return whether requests piled up in a trial of ``step_s`` planned seconds, so that a longer run would fail any
+    latency limit. ``idle_s`` is the median latency without queueing."""
     outcome, slack_s = result.outcome, MAX_BACKLOG_SHARE * (result.warmup_s + step_s)
     queued_s = result.duration_s - step_s - idle_s + outcome.not_started / (result.rate or 1)
     # A growing queue delays the median by half its final length; a hiccup at the end does not.

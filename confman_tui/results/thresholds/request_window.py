@@ -1,4 +1,4 @@
-"""Collects requests of one kind over a whole run, or over its last seconds. Pure."""
+"""Accumulates request statistics for thresholds, over a whole run or over a sliding window."""
 
 from __future__ import annotations
 
@@ -15,21 +15,21 @@ from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.metrics import NamedRequests, Selection, operation_kinds_of
 
 WINDOW_TOLERANCE_S = 0.5
-"""How far a window's length may be off, since samples can end late. Shorter samples are left out of windows."""
+"""How far a window's length may deviate, since samples can end late. Windows ignore samples shorter than this."""
 _BUCKET_BITS = 9
 """Latencies in µs are shifted right by this many bits to get their bucket, so a bucket is 512 µs wide."""
 
 
 class RequestWindow:
-    """Request statistics over the last ``window_s`` seconds or (None) the whole run, shared by its thresholds."""
+    """Request statistics of the last ``window_s`` seconds, or of the whole run if None; shared between thresholds."""
 
-    def __init__(self, of: Selection, window_s: int | None, thresholds: Iterable[Threshold]) -> None:
+    def __init__(self, selection: Selection, window_s: int | None, thresholds: Iterable[Threshold]) -> None:
         thresholds = tuple(thresholds)
         self.ok = self.failed = 0
         self.seconds = 0.0
         self.filled = window_s is None
         """Whether the samples span the whole window."""
-        self._selection = of
+        self._selection = selection
         self._window_s = window_s
         self._wanted_percentiles = sorted({one.rank for one in thresholds if one.rank is not None})
         self._needs_mean = any(one.aggregation == "avg" for one in thresholds)
@@ -58,31 +58,31 @@ class RequestWindow:
         self._percentiles = dict(zip(self._wanted_percentiles, found, strict=False))
         return True
 
-    def _accumulate(self, second: SecondSample, times: int) -> None:
-        """Add a sample to the statistics if ``times`` is 1, or remove it if ``times`` is -1."""
+    def _accumulate(self, sample: SecondSample, sign: int) -> None:
+        """Add a sample to the statistics if ``sign`` is 1, or remove it if ``sign`` is -1."""
         of = self._selection
         part = (
-            OperationSample.merged(of.matching_rows(second.named))
+            OperationSample.merged(of.matching_rows(sample.named))
             if isinstance(of, NamedRequests)
-            else second.combined(operation_kinds_of(of))
+            else sample.combined(operation_kinds_of(of))
         )
         latencies = part.latencies
-        self.ok += times * part.ok
-        self.failed += times * part.failed
+        self.ok += sign * part.ok
+        self.failed += sign * part.failed
         if self._needs_mean:
-            self._latency_sum_us += times * sum(map(mul, latencies.keys(), latencies.values()))
+            self._latency_sum_us += sign * sum(map(mul, latencies.keys(), latencies.values()))
         if self._wanted_percentiles:
             if self._window_s is None:
                 self._whole_run_latencies.add(latencies)
             else:
-                self._window_latencies.add(latencies, times)
+                self._window_latencies.add(latencies, sign)
 
     def mean(self) -> float:
         """Return the mean latency in µs."""
         return self._latency_sum_us / self.ok
 
     def percentile(self, percent: float) -> float | None:
-        """Return one of the thresholds' percentiles, in µs."""
+        """Return a latency percentile in µs; None without successes, or if no threshold uses this percentile."""
         return self._percentiles.get(percent)
 
 
@@ -93,14 +93,14 @@ class _WindowCounts:
         self._counts: dict[int, int] = {}
         self._buckets: dict[int, int] = {}
 
-    def add(self, latencies: Mapping[int, int], times: int = 1) -> None:
-        """Add the counts of these latencies if ``times`` is 1, or remove them if ``times`` is -1."""
+    def add(self, latencies: Mapping[int, int], sign: int = 1) -> None:
+        """Add these request counts, keyed by latency in µs, if ``sign`` is 1; remove them if ``sign`` is -1."""
         # inlined, since this loop delays the load of this process
         counts, buckets = self._counts, self._buckets
         for took, count in latencies.items():
             bucket = took >> _BUCKET_BITS
-            buckets[bucket] = buckets.get(bucket, 0) + times * count
-            if left := counts.get(took, 0) + times * count:
+            buckets[bucket] = buckets.get(bucket, 0) + sign * count
+            if left := counts.get(took, 0) + sign * count:
                 counts[took] = left
             else:
                 del counts[took]

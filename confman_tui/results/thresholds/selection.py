@@ -1,4 +1,4 @@
-"""Finds the thresholds in the settings, and those that apply to a run."""
+"""Parses and validates the thresholds in the settings, and selects the thresholds that apply to a run."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from confman_tui.settings.setting import BENCH, CAPACITY, DRILL, SWEEP, WATCH
 from confman_tui.settings.workload import Workload
 
 _SETTING = "threshold"
-_WHY_NO_DATA: dict[object, str] = {RequestGroup.WRITES: "only reads", RequestGroup.READS: "only writes"}
+_NO_DATA_REASON_BY_SELECTION: dict[object, str] = {RequestGroup.WRITES: "only reads", RequestGroup.READS: "only writes"}
 
 
 def configured_thresholds(settings: Settings) -> tuple[Threshold, ...]:
@@ -31,7 +31,7 @@ def check(resolved: ResolvedSettings) -> None:
     except ThresholdError as error:
         raise UsageError(f"{source}: {error}") from None
     if settings.command == WATCH:
-        wrong = next((one for one in configured if not _needs_no_load(one)), None)
+        wrong = next((one for one in configured if not _can_check_without_load(one)), None)
         if wrong is not None and origin.rank is Rank.FLAG:
             raise UsageError(
                 f"{source}: '{wrong}' can't be checked by watching; elections.count, .detect, .serving can"
@@ -46,9 +46,9 @@ def check(resolved: ResolvedSettings) -> None:
         if scenario is None:
             continue
         named = [name for name in runnable_names(settings) if _can_run_as(scenario, name)]
-        if not any(_has_metric(threshold, workload_of(settings, name)) for name in named):
+        if not any(_produces_metric(threshold, workload_of(settings, name)) for name in named):
             of = threshold.definition.selection
-            does = _WHY_NO_DATA.get(of, f"sends no {of} request")
+            does = _NO_DATA_REASON_BY_SELECTION.get(of, f"sends no {of} request")
             raise UsageError(
                 f"{source}: '{threshold}' can never be checked: {scenario} {does}, so {threshold.metric} has no results"
             )
@@ -59,18 +59,18 @@ def check(resolved: ResolvedSettings) -> None:
 
 
 def thresholds_for_watch(settings: Settings) -> tuple[Threshold, ...]:
-    """Return the thresholds that ``confman-tui watch`` checks; other configured ones are meant for runs."""
-    return tuple(filter(_needs_no_load, configured_thresholds(settings)))
+    """Return the thresholds that ``confman-tui watch`` can check, which are the election thresholds needing no load."""
+    return tuple(filter(_can_check_without_load, configured_thresholds(settings)))
 
 
-def _needs_no_load(threshold: Threshold) -> bool:
+def _can_check_without_load(threshold: Threshold) -> bool:
     of = threshold.definition
     needs_writes = of.field in ("first_write_s", "recover90_s")
     return of.family is Family.ELECTIONS and threshold.scenario is None and not needs_writes
 
 
 def planned_scenarios(settings: Settings) -> tuple[str, ...]:
-    """Return the names of the scenarios that will run. In the TUI these are all, since the user may start any."""
+    """Return the names of the scenarios that will run; in the TUI, all scenarios, since the user may start any."""
     if settings.command == DRILL:
         return (DRILL_NAME,)
     if settings.command == SWEEP:
@@ -83,11 +83,9 @@ def planned_scenarios(settings: Settings) -> tuple[str, ...]:
 def thresholds_for_run(
     configured: Iterable[Threshold], scenario: str, users: int, workload: Workload, chosen: Sequence[Workload]
 ) -> tuple[Threshold, ...]:
-    """Return the thresholds that apply to one run; ``chosen`` are the workloads of all planned scenarios.
-
-    A general threshold is skipped for a scenario without its metric, unless no planned scenario has the metric: then
-    each run shows it as unknown.
-    """
+    """Return the thresholds that apply to one run; ``chosen`` are the workloads of all planned scenarios. A threshold
+    that names no scenario is skipped if the workload does not produce its metric, unless no planned scenario does: then
+    each run reports the threshold as unknown."""
     own = {scenario, scenario if scenario == DRILL_NAME else name_with_users(scenario, users)}
     return tuple(
         threshold
@@ -95,7 +93,8 @@ def thresholds_for_run(
         if (
             threshold.scenario in own
             if threshold.scenario is not None
-            else _has_metric(threshold, workload) or not any(_has_metric(threshold, other) for other in chosen)
+            else _produces_metric(threshold, workload)
+            or not any(_produces_metric(threshold, other) for other in chosen)
         )
     )
 
@@ -104,19 +103,19 @@ def runnable_names(settings: Settings) -> tuple[str, ...]:
     return (*names(), *(one.name for one in (*PRESETS, *settings.own_scenarios)), DRILL_NAME)
 
 
-def _can_run_as(wanted: str, scenario: str) -> bool:
-    """Return whether a run of the scenario, with any number of users, can have the wanted name."""
+def _can_run_as(run_name: str, scenario: str) -> bool:
+    """Return whether ``run_name`` is the scenario's name, possibly with another user count."""
     if scenario == DRILL_NAME:
-        return wanted == scenario
-    users = wanted.rpartition("-")[2].removesuffix("u")
-    return wanted == scenario or (users.isdecimal() and name_with_users(scenario, int(users)) == wanted)
+        return run_name == scenario
+    users = run_name.rpartition("-")[2].removesuffix("u")
+    return run_name == scenario or (users.isdecimal() and name_with_users(scenario, int(users)) == run_name)
 
 
-def workload_of(settings: Settings, name: str) -> Workload:
-    return (settings.drill_scenario if name == DRILL_NAME else settings.scenario(name)).workload
+def workload_of(settings: Settings, scenario: str) -> Workload:
+    return (settings.drill_scenario if scenario == DRILL_NAME else settings.scenario(scenario)).workload
 
 
-def _has_metric(threshold: Threshold, workload: Workload) -> bool:
+def _produces_metric(threshold: Threshold, workload: Workload) -> bool:
     if threshold.request:
         return bool(workload.locustfile)
     return not operation_kinds_of(threshold.definition.selection).isdisjoint(workload.mix)

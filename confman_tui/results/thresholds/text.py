@@ -7,19 +7,14 @@ from collections.abc import Sequence
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState, Unit
 
-GLYPHS = {
-    ThresholdState.HELD: "✔",
-    ThresholdState.BROKEN: "✖",
-    ThresholdState.UNKNOWN: "✖",
-    ThresholdState.OPEN: "…",
-}
+GLYPHS = {ThresholdState.HELD: "✔", ThresholdState.BROKEN: "✖", ThresholdState.UNKNOWN: "✖", ThresholdState.OPEN: "…"}
 STATE_LABELS = {
     ThresholdState.HELD: "passed",
     ThresholdState.BROKEN: "failed",
     ThresholdState.UNKNOWN: "unknown",
     ThresholdState.OPEN: "not yet",
 }
-_MAX_DIGITS = 9
+_MAX_SIGNIFICANT_DIGITS = 9
 
 
 def format_threshold_value(value: float, unit: Unit, limit: float | None = None) -> str:
@@ -27,7 +22,7 @@ def format_threshold_value(value: float, unit: Unit, limit: float | None = None)
     if unit is Unit.COUNT:
         return f"{value:,.0f}" if value == int(value) else f"{value:,g}"
     factor, after = _divisor_and_suffix(value, unit)
-    for digits in range(3, _MAX_DIGITS + 1):
+    for digits in range(3, _MAX_SIGNIFICANT_DIGITS + 1):
         text = _significant_digits(value / factor, digits)
         if limit is None or value == limit or _significant_digits(limit / factor, digits) != text:
             break

@@ -1,4 +1,4 @@
-"""The time axis shared by the timeline and the graphs. Times are epoch seconds on the steady clock."""
+"""The time axis shared by the timeline and the graphs. Times are epoch seconds from a clock that never jumps."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ MARGIN = 0.02
 MAX_FIXED_AXIS_RUN_S = 60.0
 """A run up to this long gets its full axis from the start; a longer or open-ended run's axis grows."""
 AXIS_GROWTH_FACTOR = 1.25
-"""The factor by which a run's axis grows, so that the run always fills four fifths."""
+"""The factor by which a run's axis grows, so that the run always fills at least four fifths of the axis."""
 OVERTIME_S = 5.0
 """The axis stays as it is for this long after a run's planned end, while its writes are verified."""
 
@@ -39,7 +39,7 @@ class TimeAxis:
 
     @property
     def view_key(self) -> tuple[float, float | None]:
-        """Identifies the user's zoom and scroll position; does not change as time passes."""
+        """A key that changes when the user zooms or scrolls, but not as time passes."""
         return self.span, self.origin if self.live else self.end
 
     def column(self, at: float, width: int) -> int:
@@ -57,7 +57,7 @@ class CurrentRun:
     name: str
     start: float
     planned_s: float | None
-    """Includes the warm-up; None for an open-ended run."""
+    """The planned duration including the warm-up; None for an open-ended run."""
 
     def axis(self, now: float) -> TimeAxis:
         """Return the axis for the whole run so far, or for its last ten minutes."""
@@ -103,7 +103,6 @@ class TimeWindow:
 
     @property
     def held(self) -> bool:
-        """Whether the view is frozen while collection goes on."""
         return self._frozen_at is not None
 
     @property
@@ -201,7 +200,7 @@ class TimeWindow:
 
     @property
     def fitted_run(self) -> tuple[str, float, float] | None:
-        """(name, start, end) of the finished run that is shown whole, if any."""
+        """The (name, start, end) of the finished run that the window is sized to show, if any."""
         return self._fitted_run
 
     @property
@@ -210,7 +209,7 @@ class TimeWindow:
         return self._fitted_run is not None
 
     def fit(self, name: str, start: float, end: float) -> None:
-        """Show this run whole, unless the user has scrolled or frozen the view."""
+        """Size the window to show the named run from ``start`` to ``end``, unless the view is scrolled or frozen."""
         if self._frozen_at is None and self._end is None and end > start:
             self._fitted_run, self._go_live_on_unfreeze = (name, start, end), False
 

@@ -1,4 +1,4 @@
-"""Draws one graph with plotext, in the renderer process. Uses few points, since they decide the cost."""
+"""Draws one graph with plotext, in the renderer process. Uses few points, since drawing time grows with them."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from confman_tui.tui.charts.spec import BAND_LABEL, Band, GraphSpec, Layer, Mark
 
 _ANSI_STYLE_SEQUENCE = re.compile(r"\x1b\[([0-9;]*)m")
 _BAND_GLYPH = "▒"
-"""Differs from the block that fills an area, so that a band is recognizable without colour."""
+"""Shades a period of downtime. Differs from the block that fills an area, to be recognizable without colour."""
 _FIRST_STYLE_COLOR = 16
-"""The first 256-colour palette index that stands for a style number; plotext treats lower ones as theme colours."""
+"""Style number n is passed through plotext as 256-colour index 16 + n; plotext treats lower ones as theme colours."""
 
 
 def draw(spec: GraphSpec) -> Rows:
@@ -27,7 +27,7 @@ def draw(spec: GraphSpec) -> Rows:
     figure.canvas("default")
     _draw_axes(figure, spec, styles)
     low, high = _y_limits(spec)
-    columns, rows = _canvas_size(spec)
+    columns, rows = _plot_columns_and_rows(spec)
     bands = [(band.start, band.end) for band in spec.bands]
     for stretches, role, glyph in ((bands, "band", _BAND_GLYPH), (spec.left_out, "dim", "·")):
         marker = plotext.marker(glyph, _plotext_pixel_for_style(styles[role]))
@@ -53,7 +53,7 @@ def _plotext_pixel_for_style(style: int) -> Any:
 
 
 def _y_position(spec: GraphSpec, value: float) -> float:
-    """Return a value's position on the y axis: for plotext, a logarithmic axis is linear in the logarithm."""
+    """Return the y coordinate to give plotext: the value or, on a logarithmic axis, its logarithm."""
     if not spec.log:
         return value
     return math.log10(max(value, spec.y_low / 10))
@@ -63,7 +63,7 @@ def _y_limits(spec: GraphSpec) -> tuple[float, float]:
     return _y_position(spec, spec.y_low), _y_position(spec, spec.y_high)
 
 
-def _canvas_size(spec: GraphSpec) -> tuple[int, int]:
+def _plot_columns_and_rows(spec: GraphSpec) -> tuple[int, int]:
     left = max((len(text) for _, text in spec.y_ticks), default=0)
     right = max((len(text) for _, text, _ in spec.right), default=0)
     return max(spec.width - left - 1 - right, 1), max(spec.height - 1 - bool(spec.x_ticks), 1)
@@ -89,12 +89,12 @@ def _draw_axes(figure: Any, spec: GraphSpec, styles: dict[str, int]) -> None:
 def _draw_band(
     figure: Any,
     spec: GraphSpec,
-    cells: tuple[int, int],
+    column_range: tuple[int, int],
     marker: Any,
-    ends: tuple[float, float],
+    y_limits: tuple[float, float],
     columns: int,
 ) -> None:
-    (low, high), (first, after) = ends, cells
+    (low, high), (first, after) = y_limits, column_range
     if first >= after:
         return
     per_cell = spec.x_end / columns
@@ -104,14 +104,14 @@ def _draw_band(
 
 
 def _draw_band_label(
-    figure: Any, spec: GraphSpec, band: Band, style: int, ends: tuple[float, float], columns: int
+    figure: Any, spec: GraphSpec, band: Band, style: int, y_limits: tuple[float, float], columns: int
 ) -> None:
     first, after = band_cells(band.start, band.end, spec.x_end, columns)
     if after - first < len(band.label) + 2:
         return
     start = first + (after - first - len(band.label)) // 2
     text = plotext.colorize(band.label).fill(_plotext_pixel_for_style(style))
-    figure.draw(figure.text((start + 0.5) * spec.x_end / columns, sum(ends) / 2, text, alignment="left"))
+    figure.draw(figure.text((start + 0.5) * spec.x_end / columns, sum(y_limits) / 2, text, alignment="left"))
 
 
 def _draw_bars(figure: Any, xs: list[float], ys: list[float], marker: Any) -> None:
@@ -122,6 +122,7 @@ def _draw_bars(figure: Any, xs: list[float], ys: list[float], marker: Any) -> No
 
 
 def _draw_layers(figure: Any, spec: GraphSpec, styles: dict[str, int], columns: int, areas: bool) -> None:
+    """Draw only the area layers if ``areas`` is true, else all other layers."""
     for layer in spec.layers:
         if (layer.kind == "area") is areas:
             _draw_layer(figure, spec, layer, styles[layer.role], columns)
@@ -157,7 +158,7 @@ def _draw_layer(figure: Any, spec: GraphSpec, layer: Layer, style: int, columns:
 
 
 def resample(xs: list[float], ys: list[float], step: float, count: int) -> tuple[list[float], list[float]]:
-    """Return the line with one interpolated point per column of dots, so that an area has no holes."""
+    """Interpolate (xs, ys) at up to ``count`` x positions ``step`` apart, so that a filled area has no holes."""
     out_x: list[float] = []
     out_y: list[float] = []
     index = 0
@@ -178,25 +179,26 @@ def _column_of(spec: GraphSpec, x: float, columns: int) -> int:
 
 
 def _draw_mark_line(
-    figure: Any, spec: GraphSpec, x: float, style: int, ends: tuple[float, float], columns: int
+    figure: Any, spec: GraphSpec, x: float, style: int, y_limits: tuple[float, float], columns: int
 ) -> None:
     # As a signal, since plotext draws its own lines below all signals.
     at = (_column_of(spec, x, columns) + 0.5) * spec.x_end / columns
-    inner = (ends[1] - ends[0]) * 1e-6
-    _draw_bars(figure, [at, at], [ends[0] + inner, ends[1] - inner], plotext.line("v", _plotext_pixel_for_style(style)))
+    low, high = y_limits
+    inner = (high - low) * 1e-6
+    _draw_bars(figure, [at, at], [low + inner, high - inner], plotext.line("v", _plotext_pixel_for_style(style)))
 
 
 def _draw_mark_label(
-    figure: Any, spec: GraphSpec, mark: MarkSpec, style: int, ends: tuple[float, float], columns: int, rows: int
+    figure: Any, spec: GraphSpec, mark: MarkSpec, style: int, y_limits: tuple[float, float], columns: int, rows: int
 ) -> None:
     start, label = label_start(mark, spec.x_end, columns), mark.label
-    top = ends[1] - (ends[1] - ends[0]) / rows / 2
+    top = y_limits[1] - (y_limits[1] - y_limits[0]) / rows / 2
     text = plotext.colorize(label).fill(_plotext_pixel_for_style(style))
     figure.draw(figure.text((start + 0.5) * spec.x_end / columns, top, text, alignment="left"))
 
 
 def to_rows(ansi: str, width: int) -> Rows:
-    """Turn plotext's coloured text into rows. Spaces keep the preceding style: a change costs some 20 bytes."""
+    """Turn plotext's ANSI text into rows. Spaces keep the preceding style, since a style change costs some 20 bytes."""
     rows: Rows = []
     for line in ansi.rstrip("\n").split("\n"):
         row: list[str | int] = []

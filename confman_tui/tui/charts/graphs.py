@@ -15,22 +15,18 @@ from confman_tui.tui.charts.marks import mark_outages, resolve_label_overlaps, t
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, CAUSE_ROLES, term_role
 from confman_tui.tui.charts.sizing import Y_AXIS_WIDTH, LegendItem, columns_of, legend_of, spec_of
 from confman_tui.tui.charts.spec import GraphSpec, Layer, MarkSpec, label_start
-from confman_tui.tui.charts.ticks import (
-    LinearScale,
-    LogScale,
-    time_step,
-)
+from confman_tui.tui.charts.ticks import LinearScale, LogScale, time_step
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.moments import WARMUP
 
 MAX_POINTS = 120
-"""The maximum per series: more points would cost time without showing more."""
+"""The maximum number of points per line: more would cost time without showing more."""
 _BUCKET_LENGTHS_S = (1.0, 2.0, 3.0, 5.0, 10.0, 30.0)
 
 
-def bucket_seconds(span: float) -> float:
+def bucket_seconds(span_s: float) -> float:
     for seconds in _BUCKET_LENGTHS_S:
-        if span / seconds <= MAX_POINTS:
+        if span_s / seconds <= MAX_POINTS:
             return seconds
     return _BUCKET_LENGTHS_S[-1]
 
@@ -57,10 +53,10 @@ def _elapsed_text(seconds: int) -> str:
     return (f"{minutes}m" if minutes else "") + (f"{rest}s" if rest or not minutes else "")
 
 
-def _ago_text(seconds: float, minutes: bool) -> str:
+def _ago_text(seconds: float, in_minutes: bool) -> str:
     if seconds == 0:
         return "now"
-    return f"-{seconds / 60:.0f}m" if minutes else f"-{seconds:.0f}s"
+    return f"-{seconds / 60:.0f}m" if in_minutes else f"-{seconds:.0f}s"
 
 
 class TimePlot:
@@ -70,6 +66,7 @@ class TimePlot:
         self.legend: tuple[LegendItem, ...] = ()
         self.seconds_per_point = 1.0
         self.names: Mapping[str, str] = {}
+        """The display name of each node, keyed by endpoint."""
         self._last_view_key: object = None
         self._log_scale = LogScale()
 
@@ -100,6 +97,7 @@ class TimePlot:
     def _annotated_spec(
         self, lines: Sequence[Line], y: Axis, axis: TimeAxis, history: History, size: tuple[int, int]
     ) -> GraphSpec:
+        """Return the lines' graph of ``size`` (width, height), with terms, downtime, warm-ups and scenarios marked."""
         graph = Graph("", "", Axis(0.0, axis.span), y, tuple(lines))
         spec, self.legend = spec_of(graph, *size), legend_of(graph)
         columns = columns_of(spec)
@@ -132,13 +130,13 @@ class TimePlot:
             if free and (following - x) * columns / axis.span >= len(span.name) + 1:
                 spec.marks.append(name)
 
-    def _buckets(self, axis: TimeAxis, history: History) -> list[SecondsBucket]:
+    def _merged_samples(self, axis: TimeAxis, history: History) -> list[SecondsBucket]:
         self.seconds_per_point = bucket_seconds(axis.span)
         return history.samples(axis.start, axis.end, self.seconds_per_point)
 
 
 class ThroughputPlot(TimePlot):
-    """Requests per second: the successful as an area, the failed as columns of their cause's glyph."""
+    """Plots requests per second: successes as an area, and failures as columns drawn with a glyph for each cause."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -190,8 +188,7 @@ class ThroughputPlot(TimePlot):
 
 
 class LatencyPlot(TimePlot):
-    """Latency of successful requests in ms on a logarithmic axis. A point that covers several seconds shows the
-    worst."""
+    """Plots successful requests' latency in ms on a log axis. A point that covers several seconds shows their max."""
 
     all_percentiles = False
 

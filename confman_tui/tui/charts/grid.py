@@ -10,7 +10,8 @@ from confman_tui.tui.charts.axis import TimeAxis
 
 @dataclass(frozen=True, slots=True)
 class Grid:
-    """Maps cells to times. Cells start at multiples of their length, so their content is stable as they scroll."""
+    """A row of ``cells`` cells of ``cell_s`` seconds each, from the epoch time ``start``. Cells begin at multiples of
+    ``cell_s``, so that their content is stable as they scroll."""
 
     start: float
     cell_s: float

@@ -4,16 +4,14 @@ from __future__ import annotations
 
 from confman_tui.results.graphs.model import Line, Point
 from confman_tui.tui.charts.axis import TimeAxis
-from confman_tui.tui.charts.graphs import (
-    TimePlot,
-)
+from confman_tui.tui.charts.graphs import TimePlot
 from confman_tui.tui.charts.palette import member_role
 from confman_tui.tui.charts.spec import GraphSpec
 from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
 
 _MAX_NODES = 5
-"""More lines than this would be unreadable."""
+"""The maximum number of nodes drawn; more lines would be unreadable."""
 
 
 class HealthPlot(TimePlot):

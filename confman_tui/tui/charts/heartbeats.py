@@ -15,7 +15,7 @@ from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
 
 _MIN_MS = 5.0
-"""The metrics' smallest histogram bucket; faster durations are drawn at this height."""
+"""The upper bound of the metrics' smallest histogram bucket; shorter durations are drawn at this height."""
 
 
 class HeartbeatPlot(TimePlot):
@@ -36,10 +36,10 @@ class HeartbeatPlot(TimePlot):
         return self._log_ms_spec([*flushes, Line("good", f"heartbeat{p99}", beats)], axis, history, width, height)
 
 
-def _peak_segments(spans: Iterable[NodeActivity], field: str, axis: TimeAxis) -> list[Point | None]:
-    """Return a horizontal segment at the peak of ``field`` for each span that has such durations."""
+def _peak_segments(intervals: Iterable[NodeActivity], field: str, axis: TimeAxis) -> list[Point | None]:
+    """Return a horizontal segment per scrape interval, at the peak in ms of ``field`` (heartbeats or WAL fsyncs)."""
     points: list[Point | None] = []
-    for span in spans:
+    for span in intervals:
         if (found := getattr(span, field)).count:
             height = max(found.peak_ms, _MIN_MS)
             points += [(span.since - axis.start, height), (span.until - axis.start, height), None]

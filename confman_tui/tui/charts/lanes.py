@@ -1,4 +1,5 @@
-"""Draws the cluster's timeline as rows of cells: lanes for nodes, writes, reads and Raft terms."""
+"""Draws the cluster's timeline as rows of cells: lanes for nodes, writes, reads and Raft terms. The ``_*_lane``
+functions return two lists, with each cell's glyph and each cell's colour role (a name in the palette)."""
 
 from __future__ import annotations
 
@@ -19,13 +20,13 @@ from confman_tui.tui.charts.strips import Row, row_of
 from confman_tui.tui.charts.ticks import LinearScale
 from confman_tui.tui.history.history import History
 
-_BLOCKS = " ▁▂▃▄▅▆▇█"
-_UNDO_KINDS = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTART})
+_BAR_GLYPHS = " ▁▂▃▄▅▆▇█"
+_FAULT_UNDO_KINDS = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTART})
 NO_WRITES_SENT_GLYPH = "·"
 NO_WRITES_SENT_TEXT = "\u00a0no\u00a0writes\u00a0sent\u00a0"
 
 StyleNumber = Callable[[str], int]
-"""Returns the style number of a colour role."""
+"""Returns a colour role's index in the widget's list of styles."""
 
 
 @dataclass(slots=True)
@@ -46,11 +47,12 @@ class Lanes:
         history: History,
         names: Mapping[str, str],
         width: int,
-        number: StyleNumber,
+        style_of: StyleNumber,
         cursor: int | None = None,
         *,
         reads: bool = True,
     ) -> list[Row]:
+        """Draw all lanes. ``names`` maps endpoints to display names; ``reads`` allows the lane of checked reads."""
         labels = label_width(names, width)
         grid = Grid.of(axis, max(width - labels, 1))
         lines = [(fit_label(names.get(node, node), labels), *_node_lane(grid, history, node)) for node in history.nodes]
@@ -58,8 +60,8 @@ class Lanes:
             lines.append((fit_label("writes", labels), *self._writes_lane(grid, axis, history)))
         if reads and history.reads.has_reads:
             lines.append((fit_label("reads", labels), *reads_lane(grid, history.reads)))
-        lines.append((fit_label("term", labels), *_term_line(grid, history, names)))
-        return [_styled_lane_row(label, cells, roles, number, cursor) for label, cells, roles in lines]
+        lines.append((fit_label("term", labels), *_term_lane(grid, history, names)))
+        return [_styled_lane_row(label, cells, roles, style_of, cursor) for label, cells, roles in lines]
 
     def _writes_lane(self, grid: Grid, axis: TimeAxis, history: History) -> tuple[list[str], list[str]]:
         counts = history.acks_per_cell(grid.start, grid.cell_s, grid.cells)
@@ -73,7 +75,7 @@ class Lanes:
             self._last_view_key = axis.view_key
             self.scale.reset()
         top = self.scale.fit(rate, 10, axis.now) * grid.cell_s
-        cells = [_BLOCKS[min(math.ceil(count / top * 8 - 1e-9), 8)] if count > 0 else " " for count in counts]
+        cells = [_BAR_GLYPHS[min(math.ceil(count / top * 8 - 1e-9), 8)] if count > 0 else " " for count in counts]
         roles = ["good"] * grid.cells
         _mark_cells_without_writes(cells, roles, grid, history.first, axis.now)
         outages = history.account.outages(grid.start, grid.end, axis.now)
@@ -94,7 +96,7 @@ def label_width(names: Mapping[str, str], width: int) -> int:
 
 
 def fit_label(text: str, width: int) -> str:
-    """Pad or cut a label to its column; a long label keeps its end, which has the port."""
+    """Pad or cut a label to ``width``; a long label keeps its end, which has the port."""
     shown = "".join(character if character.isprintable() and ord(character) < 0x300 else "?" for character in text)
     room = width - 1
     if len(shown) > room:
@@ -102,15 +104,15 @@ def fit_label(text: str, width: int) -> str:
     return shown.ljust(width)
 
 
-def _styled_lane_row(label: str, cells: list[str], roles: list[str], number: StyleNumber, cursor: int | None) -> Row:
+def _styled_lane_row(label: str, cells: list[str], roles: list[str], style_of: StyleNumber, cursor: int | None) -> Row:
     solid = None
     if cursor is not None and 0 <= cursor < len(cells):
         if cells[cursor] == " ":
             cells[cursor] = "│"
         roles[cursor] += " reverse"
-        solid = number(roles[cursor])
-    numbers = {role: number(role) for role in dict.fromkeys(roles)}
-    return row_of([*label, *cells], [number("text")] * len(label) + [numbers[role] for role in roles], solid)
+        solid = style_of(roles[cursor])
+    numbers = {role: style_of(role) for role in dict.fromkeys(roles)}
+    return row_of([*label, *cells], [style_of("text")] * len(label) + [numbers[role] for role in roles], solid)
 
 
 def _node_lane(grid: Grid, history: History, node: str) -> tuple[list[str], list[str]]:
@@ -124,19 +126,19 @@ def _node_lane(grid: Grid, history: History, node: str) -> tuple[list[str], list
             weight = (min(last, cell + 1) - max(first, cell)) * favour
             if weight > weights[cell]:
                 weights[cell] = weight
-                cells[cell], roles[cell] = LANE_GLYPHS[state], _state_role(state, term)
+                cells[cell], roles[cell] = LANE_GLYPHS[state], _state_colour_role(state, term)
     for stale in history.reads.stale(grid.start, grid.end):
         if stale.node == node:
             cell = min(max(grid.cell(stale.at), 0), grid.cells - 1)
             cells[cell], roles[cell] = STALE_GLYPH, "alarm"
     for fault in history.account.faults_between(grid.start, grid.end):
         if node in fault.nodes and 0 <= (cell := grid.cell(fault.at)) < grid.cells:
-            undone = fault.kind in _UNDO_KINDS
+            undone = fault.kind in _FAULT_UNDO_KINDS
             cells[cell], roles[cell] = (FAULT_UNDONE_GLYPH, "good bold") if undone else (FAULT_GLYPH, "warn bold")
     return cells, roles
 
 
-def _state_role(state: NodeState, term: int | None) -> str:
+def _state_colour_role(state: NodeState, term: int | None) -> str:
     if state in ALARMING_STATES:
         return "alarm"
     if state in (NodeState.NOT_READY, NodeState.UNKNOWN):
@@ -153,25 +155,25 @@ def _outage_cells(grid: Grid, outage: Outage) -> tuple[int, int]:
     return max(first, 0), min(after, grid.cells)
 
 
-def _shade_downtime(cells: list[str], roles: list[str], first: int, after: int) -> None:
-    for cell in range(first, after):
+def _shade_downtime(cells: list[str], roles: list[str], start: int, stop: int) -> None:
+    for cell in range(start, stop):
         cells[cell], roles[cell] = "▒", "band"
 
 
-def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, first: float | None, now: float) -> None:
+def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, since: float | None, now: float) -> None:
     """Mark the cells in which no write was sent: they must look neither like an outage nor like success. An idle
     cluster is probed once a second, so one acknowledgement covers the cells up to the next."""
-    if first is None:
+    if since is None:
         return
     probe_cells = math.ceil(PROBE_IDLE_S * 1.5 / grid.cell_s)
-    begin, end = max(grid.cell(first), 0), min(grid.cell(now), grid.cells)
+    begin, end = max(grid.cell(since), 0), min(grid.cell(now), grid.cells)
     last: int | None = None
     silent: list[int] = []
     for cell in range(begin, end):
         if cells[cell] != " ":
             last = cell
         elif last is not None and cell - last < probe_cells:
-            cells[cell] = _BLOCKS[1]
+            cells[cell] = _BAR_GLYPHS[1]
         else:
             cells[cell], roles[cell] = NO_WRITES_SENT_GLYPH, "dim"
             silent.append(cell)
@@ -191,7 +193,7 @@ def _outage_label(grid: Grid, outage: Outage) -> tuple[str, int]:
     return "", 0
 
 
-def _term_line(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[list[str], list[str]]:
+def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[list[str], list[str]]:
     cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
     spans = history.account.roles.term.between(grid.start, min(grid.end, history.account.roles.known_until or grid.end))
     for index, (begin, _, term) in enumerate(spans):

@@ -1,4 +1,4 @@
-"""Annotates a graph over time with outage bands, and keeps labels from overlapping."""
+"""Annotates a time graph with Raft terms and downtime bands, and keeps labels from overlapping."""
 
 from __future__ import annotations
 
@@ -17,12 +17,10 @@ def term_mark(x: float, term: int | None, role: str) -> MarkSpec:
 
 
 def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int) -> None:
-    """Add a band for each period without a leader or writes, labelled with its length if it is an outage."""
+    """Add a band for each period without a leader or writes, labelled with its duration unless very short."""
     for begin, end, whole in history.account.interruptions(axis.start, axis.end, axis.now):
         band = Band(
-            round(begin - axis.start, 3),
-            round(end - axis.start, 3),
-            f"{whole:.2f}s" if whole < 10 else f"{whole:.1f}s",
+            round(begin - axis.start, 3), round(end - axis.start, 3), f"{whole:.2f}s" if whole < 10 else f"{whole:.1f}s"
         )
         spec.bands.append(band)
         if whole < MIN_WINDOW_S:
@@ -42,14 +40,14 @@ def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int
     spec.marks.sort(key=lambda mark: mark.x)
 
 
-def resolve_label_overlaps(marks: list[MarkSpec], columns: int, span: float) -> None:
+def resolve_label_overlaps(marks: list[MarkSpec], columns: int, x_end: float) -> None:
     """Shorten or drop labels that would overlap the next mark; the newest labels win. A label moves left of its line
     only as a last resort, since it may then seem to name the line before."""
     free = columns + 1
     for mark in reversed(marks):
-        line = math.floor(mark.x * columns / span + 1e-6)
+        line = math.floor(mark.x * columns / x_end + 1e-6)
         forms = (mark.label, *mark.shorter)
-        starts = {form: label_start(MarkSpec(mark.x, form, mark.role, line=mark.line), span, columns) for form in forms}
+        starts = {form: label_start(MarkSpec(mark.x, form, mark.role, mark.line), x_end, columns) for form in forms}
         fitting = [form for form, start in starts.items() if start + len(form) < free]
         mark.label = next((form for form in fitting[:2] if starts[form] >= line), fitting[0] if fitting else "")
-        free = min(free, line, label_start(mark, span, columns)) if mark.label else min(free, line)
+        free = min(free, line, label_start(mark, x_end, columns)) if mark.label else min(free, line)

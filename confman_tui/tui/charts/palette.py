@@ -7,8 +7,8 @@ from __future__ import annotations
 from confman_tui.cluster.states import NodeState
 from confman_tui.load.run_model import Cause
 
-_TERMS_DARK = ("#dfe3ea", "#949aa6")
-_TERMS_LIGHT = ("#2b313a", "#666c76")
+_DARK_THEME_TERM_COLORS = ("#dfe3ea", "#949aa6")
+_LIGHT_THEME_TERM_COLORS = ("#2b313a", "#666c76")
 
 STATE_GLYPHS: dict[NodeState, str] = {
     NodeState.UNKNOWN: "?",
@@ -68,7 +68,7 @@ CAUSE_ROLES: dict[Cause, str] = {
     else "other"
     for cause in Cause
 }
-"""Colour by cause. Only causes typical of a cluster in trouble have their own: further reds would look the same."""
+"""The colour role of each failure cause. Rare causes share one role, since more shades of red would look the same."""
 
 FAULT_GLYPH = "⚑"
 FAULT_UNDONE_GLYPH = "⚐"
@@ -77,16 +77,16 @@ FAULT_UNDONE_GLYPH = "⚐"
 def term_color(term: int | None, dark: bool = True) -> str:
     if term is None:
         return "#8a8f98" if dark else "#6b7078"
-    colors = _TERMS_DARK if dark else _TERMS_LIGHT
+    colors = _DARK_THEME_TERM_COLORS if dark else _LIGHT_THEME_TERM_COLORS
     return colors[term % len(colors)]
 
 
 def term_role(term: int | None) -> str:
-    return "term -" if term is None else f"term {term % len(_TERMS_DARK)}"
+    return "term -" if term is None else f"term {term % len(_DARK_THEME_TERM_COLORS)}"
 
 
-def member_role(place: int) -> str:
-    return f"member-{place % 5}"
+def member_role(member_index: int) -> str:
+    return f"member-{member_index % 5}"
 
 
 def role_colors(dark: bool = True) -> dict[str, str]:

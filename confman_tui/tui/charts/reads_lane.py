@@ -10,7 +10,7 @@ FRESH_GLYPH, STALE_GLYPH, REFUSED_GLYPH = "▁", "▓", "×"
 
 
 def reads_lane(grid: Grid, reads: ReadStore) -> tuple[list[str], list[str]]:
-    """Return each cell's glyph and colour role. A cell shows stale if any read was, and refused only if all were."""
+    """Return the cells' (glyphs, colour roles). A cell is stale if any read was, refused only if all reads were."""
     cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
     stale: list[int] = []
     for cell, seen in enumerate(reads.per_cell(grid.start, grid.cell_s, grid.cells)):

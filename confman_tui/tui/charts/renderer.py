@@ -12,17 +12,17 @@ from confman_tui.core.child_process.inside import STDIN, end_with_program, reser
 from confman_tui.core.child_process.pipes import incoming, send
 from confman_tui.tui.charts.spec import DrawGraph, GraphDrawn, GraphNotDrawn, GraphSpec
 
-NICE = 10
-"""Added niceness, so that on few cores graphs wait rather than requests. At 19, a graph could take 0.5 s."""
+NICE_INCREMENT = 10
+"""Lowers the priority, so that on few cores graphs are delayed instead of requests. At 19, a graph could take 0.5 s."""
 
 
 def serve(source: int, sink: int) -> None:
-    """Draw each graph requested on the descriptor ``source`` and write it to ``sink``, until ``source`` ends."""
+    """Read graph requests from the file descriptor ``source`` until EOF, and write the drawn graphs to ``sink``."""
     from confman_tui.tui.charts.drawing import draw
 
     # only now: on a busy machine that import would take half a minute
     with contextlib.suppress(OSError):
-        os.nice(NICE)
+        os.nice(NICE_INCREMENT)
     read_graph = msgspec.json.Decoder(GraphSpec).decode
     for request in incoming(source, DrawGraph):
         response: GraphDrawn | GraphNotDrawn

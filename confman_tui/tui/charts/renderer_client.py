@@ -28,11 +28,10 @@ class _Request:
     spec: GraphSpec
     on_drawn: OnDrawn
     deaths: int = 0
-    """How many renderer processes died while drawing this graph."""
 
 
 @dataclass(slots=True)
-class _Child:
+class _RendererProcess:
     process: ChildProcess
     pipe: MessagePipe
 
@@ -42,13 +41,12 @@ class _Batch:
     """Drawn graphs that are buffered until all of them have arrived."""
 
     then: Callable[[], None]
-    """Called after the graphs have been delivered."""
     timer: asyncio.TimerHandle
     drawn: list[tuple[_Request, Rows]] = field(default_factory=list)
 
 
 class ChartRenderer:
-    """Draws graphs in one child process. Each graph has at most one request in progress and one waiting, the newest."""
+    """Draws graphs in a child process. Per widget, at most one request is in progress and only the newest one waits."""
 
     def __init__(
         self,
@@ -60,7 +58,7 @@ class ChartRenderer:
         self._on_notice = on_notice
         self._command = command
         self._restart_gap_s = restart_gap_s
-        self._child: _Child | None = None
+        self._child: _RendererProcess | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self._last_id = 0
         self._in_flight_by_id: dict[int, _Request] = {}
@@ -82,14 +80,15 @@ class ChartRenderer:
         return not self._in_flight_by_id and not self._waiting
 
     def request(self, key: str, spec: GraphSpec, on_drawn: OnDrawn, *, deaths: int = 0) -> None:
-        """Request a graph for the widget ``key``; ``on_drawn`` gets its rows later, on this loop."""
+        """Request a graph for the widget ``key``; ``on_drawn`` gets the rows later, on this loop. ``deaths`` is the
+        number of renderer processes that have already died while drawing this graph."""
         if self._closed:
             return
         request = self._waiting[key] = _Request(key, spec, on_drawn, deaths)
         if any(sent.key == key for sent in self._in_flight_by_id.values()):
             return
         if self._child is None:
-            self._spawn_when_due()
+            self._spawn_after_backoff()
         if self._child is not None:
             del self._waiting[key]
             self._last_id += 1
@@ -97,18 +96,18 @@ class ChartRenderer:
             self._child.pipe.send(DrawGraph(self._last_id, msgspec.Raw(msgspec.json.encode(spec))))
             self._reset_watchdog()
 
-    def _send_waiting(self) -> None:
+    def _send_waiting_requests(self) -> None:
         for waiting in list(self._waiting.values()):
             self.request(waiting.key, waiting.spec, waiting.on_drawn, deaths=waiting.deaths)
 
-    def deliver_together(self, then: Callable[[], None], within_s: float) -> None:
-        """Deliver all pending graphs at once, when the last arrives or after ``within_s``; then call ``then``."""
+    def deliver_together(self, on_delivered: Callable[[], None], within_s: float) -> None:
+        """Deliver pending graphs at once, when the last arrives or after ``within_s``; then call ``on_delivered``."""
         self._deliver_batch()
         if self._closed or self.idle:
-            then()
+            on_delivered()
             return
         timer = asyncio.get_running_loop().call_later(within_s, self._deliver_batch)
-        self._batch = _Batch(then, timer)
+        self._batch = _Batch(on_delivered, timer)
 
     def _deliver_batch(self) -> None:
         if (batch := self._take_batch()) is not None:
@@ -126,9 +125,9 @@ class ChartRenderer:
         self._waiting.pop(key, None)
         for request, _rows in self._batch.drawn if self._batch is not None else ():
             if request.key == key:
-                request.on_drawn = _discard
+                request.on_drawn = _discard_rows
         for number in [number for number, request in self._in_flight_by_id.items() if request.key == key]:
-            self._in_flight_by_id[number].on_drawn = _discard
+            self._in_flight_by_id[number].on_drawn = _discard_rows
 
     def start(self) -> None:
         """Start the child now, so that the first graph does not have to wait for it. Needs a running loop."""
@@ -136,7 +135,7 @@ class ChartRenderer:
             self._spawn()
 
     def close(self) -> None:
-        """End the child and take no more requests. Returns within a moment; may be called again."""
+        """Terminate the child without a grace period, and ignore further requests. May be called again."""
         self._closed = True
         together, self._batch = self._batch, None
         for timer in (self._restart_timer, self._watchdog, None if together is None else together.timer):
@@ -144,24 +143,24 @@ class ChartRenderer:
                 timer.cancel()
         self._waiting.clear()
         self._in_flight_by_id.clear()
-        self._drop_child()
+        self._terminate_child()
 
-    def _spawn_when_due(self) -> None:
+    def _spawn_after_backoff(self) -> None:
         # A renderer that keeps dying is only retried now and then.
         restart_gap_s = self._restart_gap_s * 2 ** min(self._consecutive_crashes, 4)
         left = self._last_start + restart_gap_s - time.monotonic()
         if left <= 0:
             self._spawn()
         elif self._restart_timer is None and self._loop is not None:
-            self._restart_timer = self._loop.call_later(left, self._retry)
+            self._restart_timer = self._loop.call_later(left, self._respawn_and_resend)
 
-    def _retry(self) -> None:
+    def _respawn_and_resend(self) -> None:
         self._restart_timer = None
         if self._closed:
             return
         if self._child is None:
             self._spawn()
-        self._send_waiting()
+        self._send_waiting_requests()
 
     def _spawn(self) -> None:
         loop = self._loop = asyncio.get_running_loop()
@@ -176,7 +175,7 @@ class ChartRenderer:
         assert process.stdout is not None
         responses = GraphDrawn | GraphNotDrawn
         source, sink = process.stdout.fileno(), process.stdin.fileno()
-        self._child = _Child(
+        self._child = _RendererProcess(
             process, MessagePipe(loop, source, sink, responses, self._on_response, self._on_child_lost)
         )
         self.start_count += 1
@@ -193,7 +192,7 @@ class ChartRenderer:
             self._batch.drawn.append((request, message.rows))
         else:
             request.on_drawn(message.rows)
-        self._send_waiting()
+        self._send_waiting_requests()
         if self.idle and (batch := self._take_batch()) is not None:
             for pending, rows in batch.drawn:
                 pending.on_drawn(rows)
@@ -207,8 +206,8 @@ class ChartRenderer:
             self._watchdog = self._loop.call_later(RESPONSE_TIMEOUT_S, self._on_child_lost)
 
     def _on_child_lost(self) -> None:
-        """Resend the requests in progress to a new child, except those during which two children have died."""
-        self._drop_child()
+        """Resend the requests in progress to a new child, dropping any request that has now seen two crashes."""
+        self._terminate_child()
         for number in sorted(self._in_flight_by_id):
             request = self._in_flight_by_id[number]
             request.deaths += 1
@@ -222,9 +221,9 @@ class ChartRenderer:
             self._notify_user("graph renderer restarted")
         elif self._consecutive_crashes == 3:
             self._notify_user("no graphs: their renderer ended three times without drawing one")
-        self._send_waiting()
+        self._send_waiting_requests()
 
-    def _drop_child(self) -> None:
+    def _terminate_child(self) -> None:
         child, self._child = self._child, None
         if child is not None:
             child.pipe.close()
@@ -236,5 +235,5 @@ class ChartRenderer:
             self._on_notice(text)
 
 
-def _discard(rows: Rows) -> None:
+def _discard_rows(rows: Rows) -> None:
     """Ignore the rows of a cancelled request."""

@@ -1,4 +1,4 @@
-"""Fits a graph of `confman_tui.results.graphs.model` into cells, as a spec for the renderer."""
+"""Converts a size-independent `Graph` to a `GraphSpec`, which has a size in terminal cells, for the renderer."""
 
 from __future__ import annotations
 
@@ -15,16 +15,15 @@ Y_AXIS_WIDTH = 5
 """Width of the value labels and the axis: constant, so that the graph does not shift sideways."""
 RIGHT_LABELS_MIN_WIDTH = 46
 LegendItem = tuple[str, str, str]
-"""(glyph, text, colour role)."""
+"""A legend entry: (glyph, text, colour role)."""
 _HEAVY_LINE_ROLES = ("p50", "p99", "after", "good", *map(member_role, range(5)))
 
 
 def spec_of(graph: Graph, width: int, height: int) -> GraphSpec:
-    """Return the graph's spec at this size. x values keep their unit if the axis starts at 0, else are scaled to
-    0–1."""
+    """Return the graph's spec at this size. x values are unchanged if the axis starts at 0, else scaled to 0–1."""
     x, rows = graph.x, max(height - 2, 1)
     spec = GraphSpec(width, height, x.high if x.low == 0 else 1.0, 0.0, 1.0)
-    fit_axis(spec, graph.y)
+    set_y_axis(spec, graph.y)
     if width >= RIGHT_LABELS_MIN_WIDTH and graph.y.log:
         spec.right = _right_labels([line for line in graph.lines if line.name and any(line.points)], spec, rows)
     columns = columns_of(spec)
@@ -55,7 +54,7 @@ def columns_of(spec: GraphSpec) -> int:
     return max(spec.width - Y_AXIS_WIDTH - max((len(text) for _, text, _ in spec.right), default=0), 4)
 
 
-def fit_axis(spec: GraphSpec, y: Axis) -> None:
+def set_y_axis(spec: GraphSpec, y: Axis) -> None:
     rows = max(spec.height - 2, 1)
     ticks = y.ticks(max(rows // 2, 2) if y.log else min(max(rows // 2, 2), 6))
     counted = y.unit in (AxisUnit.PER_SECOND, AxisUnit.NUMBER) and y.high >= 1
@@ -75,7 +74,7 @@ def _layers(line: Line, x: Axis, spec: GraphSpec) -> Iterator[Layer]:
     ]
     match line.kind:
         case "bars":
-            yield Layer("columns", line.role, [_bars(*run, spec) for run in runs], heavy=True)
+            yield Layer("columns", line.role, [_bar_strokes(*run, spec) for run in runs], heavy=True)
         case "ranges":
             yield Layer("columns", line.role, runs, "│")
         case "dots":
@@ -90,8 +89,8 @@ def _layers(line: Line, x: Axis, spec: GraphSpec) -> Iterator[Layer]:
                 yield Layer("points", line.role, runs, "●")
 
 
-def _bars(xs: Sequence[float], ys: Sequence[float], spec: GraphSpec) -> tuple[list[float], list[float]]:
-    """Return a vertical stroke for each half cell that a bar covers; the lowest bar still shows as one dot."""
+def _bar_strokes(xs: Sequence[float], ys: Sequence[float], spec: GraphSpec) -> tuple[list[float], list[float]]:
+    """Convert pairs of bar corners to the (xs, ys) of vertical strokes, one per half cell, at least one dot high."""
     half, dot = spec.x_end / columns_of(spec) / 2, spec.y_high / max(spec.height - 2, 1) / 4
     found: tuple[list[float], list[float]] = ([], [])
     for left, right, top in zip(xs[::2], xs[1::2], ys[1::2], strict=True):
@@ -102,6 +101,7 @@ def _bars(xs: Sequence[float], ys: Sequence[float], spec: GraphSpec) -> tuple[li
 
 
 def _right_labels(lines: Sequence[Line], spec: GraphSpec, rows: int) -> list[tuple[float, str, str]]:
+    """Return (y, text, colour role) of the labels that name the lines at the right edge, without overlaps."""
     y = Axis(spec.y_low, spec.y_high, log=True)
     ends = [(max(filter(None, line.points))[1], line) for line in reversed(lines)]
     ends = sorted(ends, key=lambda end: -end[0])[-rows:]

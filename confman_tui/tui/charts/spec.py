@@ -20,7 +20,7 @@ class Layer(msgspec.Struct, array_like=True):
     role: str
     """The name under which the widget looks up the series' colour, such as ``p99``."""
     runs: list[tuple[list[float], list[float]]]
-    """(xs, ys) of each stretch without a gap; x in seconds from the axis' start, y in the axis' unit."""
+    """The (xs, ys) of each unbroken part of the series; x runs from 0 to `GraphSpec.x_end`, y is in the axis' unit."""
     glyph: str = ""
     """The character of each point; if empty, Braille dots or, for areas and heavy lines, half blocks."""
     heavy: bool = False
@@ -28,7 +28,7 @@ class Layer(msgspec.Struct, array_like=True):
 
 
 class MarkSpec(msgspec.Struct, array_like=True):
-    """A vertical line on a graph with a label at its top, or the label alone."""
+    """A vertical line on a graph with a label at its top, or the label alone. ``role`` selects the colour."""
 
     x: float
     label: str
@@ -39,13 +39,13 @@ class MarkSpec(msgspec.Struct, array_like=True):
 
 
 class Band(msgspec.Struct, array_like=True):
-    """A filled period without a leader or without successful writes."""
+    """A shaded period without a leader or without successful writes."""
 
     start: float
     """An x value; may lie before the axis."""
     end: float
     label: str = ""
-    """Shown in the middle where it fits; must not contain a blank."""
+    """Shown in the middle of the band if it fits; must not contain a space."""
 
 
 def band_cells(start: float, end: float, x_end: float, columns: int) -> tuple[int, int]:
@@ -57,13 +57,13 @@ def band_cells(start: float, end: float, x_end: float, columns: int) -> tuple[in
 
 
 def label_start(mark: MarkSpec, x_end: float, columns: int) -> int:
-    """Return the first column of a mark's label: right of its line or, without room there, left of it."""
+    """Return the first column of a mark's label: to the right of the line or, if it does not fit, to the left."""
     start = math.floor((mark.x + (x_end / columns if mark.line else 0)) * columns / x_end + 1e-6)
     return start if start + len(mark.label) <= columns else max(start - 1 - len(mark.label), 0)
 
 
 class GraphSpec(msgspec.Struct):
-    """One graph to draw. It names colour roles only: the widget chooses the colours."""
+    """One graph to draw; x runs from 0 to ``x_end``. The widget chooses the colours of the roles named here."""
 
     width: int
     height: int
@@ -76,7 +76,7 @@ class GraphSpec(msgspec.Struct):
     x_ticks: list[tuple[float, str]] = []
     y_ticks: list[tuple[float, str]] = []
     right: list[tuple[float, str, str]] = []
-    """(y, text, role) of labels at the right edge."""
+    """The (y, text, colour role) of each label at the right edge."""
     bands: list[Band] = []
     left_out: list[tuple[float, float]] = []
     """(from, to) x ranges that are drawn dotted because their metrics don't count, such as a warm-up."""
@@ -92,7 +92,7 @@ class GraphSpec(msgspec.Struct):
 
 
 Rows = list[list[str | int]]
-"""A drawn graph: each row is a list that alternates between a piece of text and its style number."""
+"""A drawn graph: each row alternates between a piece of text and its index in `GraphSpec.roles`."""
 
 
 class DrawGraph(msgspec.Struct, frozen=True):

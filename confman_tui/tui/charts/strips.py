@@ -10,10 +10,10 @@ from textual.geometry import Region
 from textual.strip import Strip
 
 Row = Sequence[str | int]
-"""A list that alternates between a piece of text and its style number; each character is one cell wide."""
+"""Alternates between a piece of text and its index in a list of styles. Each character is one cell wide."""
 
 _MAX_JOINED_GAP = 6
-"""Unchanged cells that are written anyway, because moving over them costs as many bytes."""
+"""Up to this many unchanged cells between two changes are rewritten, since moving the cursor costs as many bytes."""
 _COMPARE_CELLS = 8
 """Number of cells that are compared at once: most rows change in only a few cells."""
 
@@ -23,13 +23,13 @@ def to_strip(row: Row, styles: Sequence[Style], width: int) -> Strip:
     return Strip(segments, width)
 
 
-def row_of(cells: Sequence[str], styles: Sequence[int], solid: int | None = None) -> list[str | int]:
-    """Return cells and their styles as a row. Spaces keep the preceding style, unless that is ``solid``."""
+def row_of(cells: Sequence[str], styles: Sequence[int], background_style: int | None = None) -> list[str | int]:
+    """Merge cells into a `Row`. A space takes the preceding style, unless that is the visible ``background_style``."""
     row: list[str | int] = []
     begin = 0
     current: int | None = None
     for index, (cell, style) in enumerate(zip(cells, styles, strict=True)):
-        if style == current or (cell == " " and current not in (None, solid)):
+        if style == current or (cell == " " and current not in (None, background_style)):
             continue
         if current is not None:
             row += ["".join(cells[begin:index]), current]
@@ -40,10 +40,10 @@ def row_of(cells: Sequence[str], styles: Sequence[int], solid: int | None = None
 
 
 def changed_spans(old: Row, new: Row) -> Iterator[tuple[int, int]]:
-    """Return (from, to) of the cells that look different, joining spans that are close together."""
+    """Yield the (start, stop) cell ranges in which two rows look different, joining ranges that are close together."""
     if old == new:
         return
-    (before, styles_before), (after, styles) = _cells(old), _cells(new)
+    (before, styles_before), (after, styles) = _text_and_styles(old), _text_and_styles(new)
     if len(before) != len(after):
         yield 0, max(len(before), len(after))
         return
@@ -67,13 +67,14 @@ def changed_spans(old: Row, new: Row) -> Iterator[tuple[int, int]]:
         yield begin, last + 1
 
 
-def _cells(row: Row) -> tuple[str, str]:
+def _text_and_styles(row: Row) -> tuple[str, str]:
+    """Return the row's text, and a string of equal length in which each character encodes a cell's style number."""
     texts = [str(text) for text in row[::2]]
     return "".join(texts), "".join([chr(int(style)) * len(text) for text, style in zip(texts, row[1::2], strict=True)])
 
 
 class StripCache:
-    """The last rows of a widget and their strips; finds what has to be rewritten when rows change."""
+    """Caches a widget's rows and their strips, and finds the regions to repaint when the rows change."""
 
     def __init__(self) -> None:
         self._rows: list[Row] = []

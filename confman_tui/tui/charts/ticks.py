@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from confman_tui.results.graphs.model import Axis
 from confman_tui.results.graphs.ticks import nice_step
 
-_TIME_STEPS = (1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600)
+_TICK_INTERVALS_S = (1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600)
 
 
 def linear_top(highest: float, max_steps: int) -> tuple[float, float]:
@@ -23,19 +23,19 @@ def headroom(rows: int) -> float:
     return rows / (rows - 1) if rows >= 6 else 1.0
 
 
-def time_step(span: float, columns: int, room: int = 9) -> int:
-    """Return the seconds between the ticks of a time axis, so that each tick has at least ``room`` columns."""
-    for step in _TIME_STEPS:
-        if step >= span:
+def time_step(span_s: float, columns: int, room: int = 9) -> int:
+    """Return the seconds between the ticks of a time axis, so that ticks are at least ``room`` columns apart."""
+    for step in _TICK_INTERVALS_S:
+        if step >= span_s:
             break
-        if step * columns / span >= room:
+        if step * columns / span_s >= room:
             return step
-    return max(1, int(span / 2))
+    return max(1, int(span_s / 2))
 
 
 @dataclass(slots=True)
 class LinearScale:
-    """The top of an axis from zero that grows at once and shrinks late, so that it does not jump each second."""
+    """The maximum (``top``) of a linear axis. Grows at once but shrinks after a delay, so the axis does not jump."""
 
     shrink_after_s: float = 8.0
     top: float = 0.0
@@ -45,6 +45,7 @@ class LinearScale:
         self.top, self._oversized_since = 0.0, None
 
     def fit(self, highest: float, max_steps: int, now: float) -> float:
+        """Update and return ``top``, a round value that covers ``highest`` in at most ``max_steps`` tick steps."""
         wanted, _ = linear_top(highest, max_steps)
         if wanted >= self.top or self.top == 0:
             self.top, self._oversized_since = wanted, None
@@ -59,7 +60,7 @@ class LinearScale:
 
 @dataclass(slots=True)
 class LogScale:
-    """The ends of a logarithmic axis, each on 1, 2 or 5 times a power of ten; widens at once, narrows late."""
+    """The ends of a logarithmic axis, at 1, 2 or 5 times a power of ten. Widens at once, narrows after a delay."""
 
     shrink_after_s: float = 8.0
     low: float = 0.0
@@ -71,6 +72,7 @@ class LogScale:
         self._oversized_since = None
 
     def fit(self, lowest: float, highest: float, now: float) -> tuple[float, float]:
+        """Update and return the axis' (low, high), so that they cover ``lowest`` and ``highest``."""
         wanted = Axis.log_around((lowest, highest))
         low, high = wanted.low, wanted.high
         if self.high == 0:

@@ -18,13 +18,12 @@ from confman_tui.tui.history.history import History
 
 @dataclass(frozen=True, slots=True)
 class Vital:
-    """One cluster health metric that has a graph."""
+    """One cluster health metric that has a graph. Not every cluster reports every metric."""
 
     title: str
     values: Callable[[ClusterHealth], Mapping[str, float | None]]
-    """Returns the value by member name; a cluster-wide value has the empty name."""
+    """Returns the values keyed by member name; a cluster-wide value has the empty string as its key."""
     reported: Callable[[ClusterHealth], bool]
-    """Returns whether the cluster reports this metric at all."""
     empty_text: str = "no data in this period"
     min_top: float = 1.0
     """The axis reaches at least this value, so that noise stays flat."""

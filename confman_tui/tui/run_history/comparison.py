@@ -30,16 +30,14 @@ MAX_ELECTIONS_PER_SIDE = 6
 
 
 class ComparisonDialog(ResultDialog):
-    """Shows the comparison of two runs, which the caller has already loaded."""
-
     BINDINGS: ClassVar[list[BindingType]] = [Binding("o", "report", "Report", show=False)]
 
     def __init__(
-        self, runs: ComparedRuns, renderer: ChartRenderer, report: Callable[[tuple[StoredRun, ...]], None]
+        self, runs: ComparedRuns, renderer: ChartRenderer, write_report: Callable[[tuple[StoredRun, ...]], None]
     ) -> None:
         super().__init__(renderer)
         self._runs = runs
-        self._report = report
+        self._report = write_report
         self._graphs = comparison_graphs(runs.comparison, 40)
 
     @property
@@ -85,6 +83,7 @@ class ComparisonDialog(ResultDialog):
 
 
 def _elections_of(runs: Sequence[OpenedRun]) -> list[tuple[Election, dict[str, str]]]:
+    """Return each election of the runs, with its cluster's node display names keyed by endpoint."""
     found = []
     for run in runs:
         names = {node: clean(name, 40) for node, name in short_names(run.stored.manifest.cluster.nodes).items()}

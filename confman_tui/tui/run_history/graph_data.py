@@ -18,7 +18,7 @@ from confman_tui.tui.history.history import History
 class GraphData:
     history: History = field(default_factory=History)
     span: tuple[float, float] | None = None
-    """(start, end) of the run, its warm-up included; None if unknown."""
+    """The run's (start, end) in epoch seconds, including the warm-up; None if unknown."""
     problem: str = ""
     """A sentence that says why data is missing; empty if the data is complete."""
 
@@ -41,6 +41,7 @@ def load_graph_data(stored: StoredRun, result: ScenarioResult | None, stop: Stop
 
 
 def _build_history(reader: EventsReader, stop: Stop) -> tuple[History, tuple[float, float] | None]:
+    """Replay the events into a `History`; also return the run's (start, end) in epoch seconds, or None if unknown."""
     history = History()
     start: float | None = None
     end: float | None = None

@@ -38,8 +38,6 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True)
 class HistoryCallbacks:
-    """What the run history screen needs from the app."""
-
     toast: Callable[[str, SeverityLevel], None]
     why_unreadable: Callable[[], str | None]
     """Returns why saved runs must not be read now, or None if they may be."""
@@ -49,16 +47,13 @@ class HistoryCallbacks:
 class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
     """The full-screen table of saved runs. Disk work runs on other threads, one task at a time."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [
-        *keys.bindings(),
-        Binding("q,h", "leave", "Close", show=False),
-    ]
+    BINDINGS: ClassVar[list[BindingType]] = [*keys.bindings(), Binding("q,h", "leave", "Close", show=False)]
 
-    def __init__(self, store: RunStore, renderer: ChartRenderer, host: HistoryCallbacks) -> None:
+    def __init__(self, store: RunStore, renderer: ChartRenderer, callbacks: HistoryCallbacks) -> None:
         super().__init__()
         self._store = store
         self._renderer = renderer
-        self._app_callbacks = host
+        self._app_callbacks = callbacks
         self._rows: tuple[RunRow, ...] = ()
         self._marked: list[str] = []
         self._expanded_series: set[str] = set()
@@ -79,40 +74,40 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
     def on_mount(self) -> None:
         self.query_one("#runs-filter").display = False
         self.table.focus()
-        self._show()
+        self._update_table()
         self.reload()
 
     # -- reading --------------------------------------------------------------------------------------------------
 
     def reload(self) -> None:
-        self._run_toasting_errors(self._reload(), "read")
+        self._start_worker(self._reload(), "read")
 
     async def _reload(self) -> None:
         found_now = await on_thread(lambda: reading.list_runs(self._store), "saved runs")
         self._rows, self._has_loaded = found_now.rows, True
         known = {row.id for row in self._rows}
         self._marked = [id_ for id_ in self._marked if id_ in known]
-        self._show(follow_far=True)
+        self._update_table(follow_far=True)
         for problem in found_now.problems:
             if problem not in self._reported_problems:
                 self._app_callbacks.toast(problem, "warning")
         self._reported_problems = found_now.problems
 
-    def _run_toasting_errors(self, work: Awaitable[None], group: str) -> None:
+    def _start_worker(self, task: Awaitable[None], worker_group: str) -> None:
         async def guarded() -> None:
             try:
-                await work
+                await task
             except UsageError as error:
                 self._app_callbacks.toast(str(error), "error")
             except Exception as error:
                 # only this piece of work fails: the screen and any run continue
                 self._app_callbacks.toast(f"That failed: {type(error).__name__}: {error}", "error")
             finally:
-                self._show_keys()
+                self._update_key_bar()
 
-        self.run_worker(guarded(), group=f"runs {group}", exclusive=True, exit_on_error=False)
+        self.run_worker(guarded(), group=f"runs {worker_group}", exclusive=True, exit_on_error=False)
 
-    def _check_readable(self) -> bool:
+    def _may_read_runs_or_warn(self) -> bool:
         reason = self._app_callbacks.why_unreadable()
         if reason is not None:
             self._app_callbacks.toast(reason, "warning")
@@ -120,7 +115,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     # -- showing --------------------------------------------------------------------------------------------------
 
-    def _show(self, *, follow_far: bool = False, cursor: str | None = None) -> None:
+    def _update_table(self, *, follow_far: bool = False, cursor: str | None = None) -> None:
         shown = with_steps_folded(self._order.sorted(filter_rows(self._rows, self._filter)), self._expanded_series)
         keep = cursor or (row.id if (row := self.table.at_cursor) is not None else None)
         self.table.show(shown, tuple(self._marked), self._order, keep, follow_far=follow_far)
@@ -129,12 +124,12 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self.table.display = bool(shown)
         if shown and self.focused is None:  # a table that was hidden has lost the focus
             self.table.focus()
-        empty.update(Content(self._why_empty()))
+        empty.update(Content(self._empty_table_text()))
         self._update_border()
         self._update_details()
-        self._show_keys()
+        self._update_key_bar()
 
-    def _why_empty(self) -> str:
+    def _empty_table_text(self) -> str:
         if not self._has_loaded:
             return "reading the runs …"
         if self._rows:
@@ -154,7 +149,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         row = self.table.at_cursor
         self.query_one("#runs-about", Static).update(Content("" if row is None else details_line(row)))
 
-    def _show_keys(self) -> None:
+    def _update_key_bar(self) -> None:
         if self.is_attached:
             self.query_one("#runs-keys", KeyBar).show(
                 keys.hints(bool(self._filter), any(row.steps for row in self.table.shown))
@@ -176,12 +171,12 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     # -- keys -----------------------------------------------------------------------------------------------------
 
-    def _marked_or_current(self) -> list[RunRow]:
+    def _marked_rows_or_cursor_row(self) -> list[RunRow]:
         marked = [row for row in self._rows if row.id in self._marked]
         cursor = self.table.at_cursor
         return marked or ([cursor] if cursor is not None else [])
 
-    def _run_or_toast(self, row: RunRow) -> StoredRun | None:
+    def _stored_run_or_warn(self, row: RunRow) -> StoredRun | None:
         if row.manifest is None:
             self._app_callbacks.toast(row.damage or f"{row.id} can't be read", "error")
             return None
@@ -189,8 +184,8 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def action_open(self) -> None:
         row = self.table.at_cursor
-        stored = self._run_or_toast(row) if row is not None else None
-        if stored is None or not self._check_readable():
+        stored = self._stored_run_or_warn(row) if row is not None else None
+        if stored is None or not self._may_read_runs_or_warn():
             return
 
         async def work() -> None:
@@ -198,7 +193,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             doing = SavedRunActions(self._write_report, self._app_callbacks.replay)
             self.app.push_screen(dialog_for(run, self._renderer, doing))
 
-        self._run_toasting_errors(work(), "open")
+        self._start_worker(work(), "open")
 
     def action_steps(self, show: bool | None = None) -> None:
         """Show or hide the steps of the series under the cursor; None toggles."""
@@ -208,23 +203,24 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         series = row.series.id if row.series else row.id
         is_open = series not in self._expanded_series if show is None else show
         self._expanded_series = self._expanded_series | {series} if is_open else self._expanded_series - {series}
-        self._show(follow_far=True, cursor=row.id if is_open else series)
+        self._update_table(follow_far=True, cursor=row.id if is_open else series)
 
     def action_check(self) -> None:
+        """Repeat the correctness checks on the saved operation history of the run under the cursor."""
         row = self.table.at_cursor
-        stored = self._run_or_toast(row) if row is not None else None
-        if stored is None or not self._check_readable():
+        stored = self._stored_run_or_warn(row) if row is not None else None
+        if stored is None or not self._may_read_runs_or_warn():
             return
 
         async def work() -> None:
             checked = await on_thread(lambda: check_saved(self._store, stored), "check run")
             self.app.push_screen(CheckDialog(checked, self._renderer))
 
-        self._run_toasting_errors(work(), "open")
+        self._start_worker(work(), "open")
 
     def action_mark(self) -> None:
         row = self.table.at_cursor
-        if row is None or self._run_or_toast(row) is None:
+        if row is None or self._stored_run_or_warn(row) is None:
             return
         if row.id in self._marked:
             self._marked.remove(row.id)
@@ -243,9 +239,9 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             many = f"{len(chosen)} runs are marked" if len(chosen) > 2 else "space marks a run"
             self._app_callbacks.toast(f"Two runs are compared: {many}.", "warning")
             return
-        pair = [self._run_or_toast(row) for row in sorted(chosen, key=lambda row: row.started)]
+        pair = [self._stored_run_or_warn(row) for row in sorted(chosen, key=lambda row: row.started)]
         before, after = pair
-        if before is None or after is None or not self._check_readable():
+        if before is None or after is None or not self._may_read_runs_or_warn():
             return
 
         async def work() -> None:
@@ -253,11 +249,11 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             report = partial(self._write_report, comparison=compared.comparison)
             self.app.push_screen(ComparisonDialog(compared, self._renderer, report))
 
-        self._run_toasting_errors(work(), "compare")
+        self._start_worker(work(), "compare")
 
     def action_label(self) -> None:
         row = self.table.at_cursor
-        stored = self._run_or_toast(row) if row is not None else None
+        stored = self._stored_run_or_warn(row) if row is not None else None
         if stored is None:
             return
         if stored.manifest.newer:  # fields that this version does not know would be lost
@@ -268,19 +264,19 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
         def on_chosen(text: str | None) -> None:
             if text is not None and text != stored.manifest.label:
-                self._run_toasting_errors(self._change_and_reload(lambda: self._store.label(stored.id, text)), "change")
+                self._start_worker(self._change_and_reload(lambda: self._store.label(stored.id, text)), "change")
 
         self.app.push_screen(LabelDialog(stored.id, stored.manifest.label), on_chosen)
 
     def action_delete(self) -> None:
-        chosen = self._marked_or_current()
-        if not chosen or any(self._run_or_toast(row) is None for row in chosen):
+        chosen = self._marked_rows_or_cursor_row()
+        if not chosen or any(self._stored_run_or_warn(row) is None for row in chosen):
             return
         ids = [row.id for row in chosen]
 
         def on_chosen(sure: bool | None) -> None:
             if sure:
-                self._run_toasting_errors(self._change_and_reload(lambda: self._store.remove(ids)), "change")
+                self._start_worker(self._change_and_reload(lambda: self._store.remove(ids)), "change")
 
         self.app.push_screen(delete_confirmation(chosen, self._rows), on_chosen)
 
@@ -291,24 +287,24 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             await self._reload()
 
     def action_report(self) -> None:
-        stored = [self._run_or_toast(row) for row in reversed(self._marked_or_current())]
+        stored = [self._stored_run_or_warn(row) for row in reversed(self._marked_rows_or_cursor_row())]
         runs = tuple(run for run in stored if run is not None)
         if runs and len(runs) == len(stored):
             self._write_report(runs)
 
     def _write_report(self, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> None:
-        if not self._check_readable():
+        if not self._may_read_runs_or_warn():
             return
 
         async def work() -> None:
             path = await on_thread(lambda: reading.save_report(self._store, runs, comparison), "report")
             self._app_callbacks.toast(f"Report written: {path}", "information")
 
-        self._run_toasting_errors(work(), "report")
+        self._start_worker(work(), "report")
 
     def action_replay(self) -> None:
         row = self.table.at_cursor
-        stored = self._run_or_toast(row) if row is not None else None
+        stored = self._stored_run_or_warn(row) if row is not None else None
         if stored is not None:
             self._app_callbacks.replay(stored)
 
@@ -322,12 +318,12 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def on_input_changed(self, event: Input.Changed) -> None:
         self._filter = event.value
-        self._show()
+        self._update_table()
 
     def on_input_submitted(self) -> None:
-        self._end_filter()
+        self._leave_filter_input()
 
-    def _end_filter(self) -> None:
+    def _leave_filter_input(self) -> None:
         self.query_one("#runs-filter").display = bool(self._filter)
         self.table.focus()
 
@@ -341,16 +337,18 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def _sort(self, order: SortOrder) -> None:
         self._order = order
-        self._show()
+        self._update_table()
 
     def action_close(self) -> None:
+        """Clear the filter if one is in use; otherwise close the screen."""
         field = self.query_one("#runs-filter", Input)
         if self._filter or field.has_focus:
             field.value = self._filter = ""
-            self._end_filter()
-            self._show()
+            self._leave_filter_input()
+            self._update_table()
         else:
             self.dismiss(None)
 
     def action_leave(self) -> None:
+        """Close the screen, even if a filter is in use."""
         self.dismiss(None)

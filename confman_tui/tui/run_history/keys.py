@@ -7,24 +7,24 @@ from textual.binding import Binding
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import Action, KeyTable, display
 
-_SECTION = "Run history"
+_HEADING = "Run history"
 
 RUNS = KeyTable(
     (
-        Action("open", "enter", "open", "The run's details and graphs", _SECTION, 0),
-        Action("steps", "right", "steps", "Show the steps of a series or capacity search; ← hides them", _SECTION, 1),
-        Action("mark", "space", "mark", "Mark or unmark the run", _SECTION, 2),
-        Action("compare", "c", "compare", "The two marked runs side by side", _SECTION, 1),
-        Action("replay", "p", "replay", "Replay the run under the cursor", _SECTION, 3),
-        Action("label", "l", "label", "Give the run a label", _SECTION, 3),
-        Action("delete", "d", "delete", "Remove the marked runs, or the one under the cursor", _SECTION, 4),
-        Action("report", "o", "report", "Write a report of the marked runs, or the one under the cursor", _SECTION, 3),
-        Action("check", "v", "check", "Check the run again from its saved history", _SECTION, 4),
-        Action("filter", "slash", "filter", "Filter the runs by text", _SECTION, 3),
-        Action("sort", "s", "sort", "Sort by the next column; a click on a title sorts too", _SECTION, 5),
-        Action("reverse", "r", "reverse", "Reverse the sort order", _SECTION, 6),
-        Action("help", "question_mark", "help", "These keys", _SECTION, 1),
-        Action("close", "escape", "close", "Back; with a filter: all runs again", _SECTION, 0),
+        Action("open", "enter", "open", "The run's details and graphs", _HEADING, 0),
+        Action("steps", "right", "steps", "Show the steps of a series or capacity search; ← hides them", _HEADING, 1),
+        Action("mark", "space", "mark", "Mark or unmark the run", _HEADING, 2),
+        Action("compare", "c", "compare", "The two marked runs side by side", _HEADING, 1),
+        Action("replay", "p", "replay", "Replay the run under the cursor", _HEADING, 3),
+        Action("label", "l", "label", "Give the run a label", _HEADING, 3),
+        Action("delete", "d", "delete", "Remove the marked runs, or the one under the cursor", _HEADING, 4),
+        Action("report", "o", "report", "Write a report of the marked runs, or the one under the cursor", _HEADING, 3),
+        Action("check", "v", "check", "Check the run again from its saved history", _HEADING, 4),
+        Action("filter", "slash", "filter", "Filter the runs by text", _HEADING, 3),
+        Action("sort", "s", "sort", "Sort by the next column; a click on a title sorts too", _HEADING, 5),
+        Action("reverse", "r", "reverse", "Reverse the sort order", _HEADING, 6),
+        Action("help", "question_mark", "help", "These keys", _HEADING, 1),
+        Action("close", "escape", "close", "Back; with a filter: all runs again", _HEADING, 0),
     ),
     (),
 )
@@ -36,11 +36,11 @@ def bindings() -> list[Binding]:
     ]
 
 
-def hints(filtered: bool, has_series: bool = False) -> tuple[KeyHint, ...]:
+def hints(is_filtered: bool, has_series: bool = False) -> tuple[KeyHint, ...]:
     return tuple(
         KeyHint(
             display(one.key),
-            "all runs" if filtered and one.id == "close" else one.label,
+            "all runs" if is_filtered and one.id == "close" else one.label,
             one.rank,
             one.command,
             one.help,

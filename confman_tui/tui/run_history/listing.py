@@ -29,11 +29,10 @@ class RunMarker(StrEnum):
     OVER_LIMIT = "≥"
     """A trial of a capacity search whose rate was too high."""
     PART = "◌"
-    """Incomplete: still in progress, or the program was killed."""
+    """The run is still in progress, or the program was killed."""
     DAMAGED = "!"
     """The run's folder can't be read."""
     NEWER = "?"
-    """Written by a newer version of the program."""
 
 
 _FAILED_VERDICTS = ("invalid", "no success", "writes wrong", "failed")
@@ -51,7 +50,6 @@ class RunRow:
     steps: int = 0
     """For a series, the number of steps that the row expands into."""
     is_open: bool = False
-    """Whether this series is expanded to show its steps."""
     series: Manifest | None = None
     """For a step, the expanded series that it belongs to."""
 
@@ -105,16 +103,16 @@ def verdict_marker(manifest: Manifest) -> RunMarker:
 
 @dataclass(frozen=True, slots=True)
 class RunColumn:
-    """One column of the table. The highest rank is dropped first when the table is too narrow."""
+    """One column of the table. The column with the highest ``rank`` is dropped first if the table does not fit."""
 
     title: str
     width: int
     rank: int
     text: Callable[[RunRow, int], str]
+    """Returns a row's text for the given column width."""
     sort_key: Callable[[RunRow], float | str]
     """Returns a row's sort value: `_NO_VALUE` or an empty string if that is unknown."""
     left: bool = False
-    """Whether the text is left-aligned."""
     ascending: bool = False
 
 
@@ -132,15 +130,15 @@ def _start_time_text(row: RunRow, width: int) -> str:
     return f"{moment:{form}}"
 
 
-def _label(row: RunRow, width: int) -> str:
+def _label_cell(row: RunRow, width: int) -> str:
     return fit(clean(row.manifest.label, 200), width) if row.manifest is not None else ""
 
 
-def _cluster(row: RunRow, width: int) -> str:
+def _cluster_cell(row: RunRow, width: int) -> str:
     return fit(clean(row.manifest.cluster.name, 200), width) if row.manifest is not None else ""
 
 
-def _name(row: RunRow, width: int) -> str:
+def _run_name(row: RunRow, width: int) -> str:
     if row.manifest is None:
         return fit(clean(row.id, 80), width)
     name = clean(row.manifest.scenario or row.manifest.kind, 60)
@@ -154,7 +152,7 @@ def _name(row: RunRow, width: int) -> str:
     return fit("· " * bool(row.manifest.parent) + name, width)
 
 
-def _verdict(row: RunRow, width: int) -> str:
+def _verdict_cell(row: RunRow, width: int) -> str:
     return fit("over limit" if row.marker is RunMarker.OVER_LIMIT and width < len(row.verdict) else row.verdict, width)
 
 
@@ -174,12 +172,14 @@ def _metric_column(title: str, width: int, rank: int) -> RunColumn:
 MARK_WIDTH = 3
 COLUMNS: tuple[RunColumn, ...] = (
     RunColumn("when", 19, 0, _start_time_text, lambda row: row.started, left=True),
-    RunColumn("label", 18, 8, _label, lambda row: _label(row, 200).casefold(), left=True, ascending=True),
-    RunColumn("scenario", 26, 1, _name, lambda row: _name(replace(row, steps=0), 80), left=True, ascending=True),
-    RunColumn("cluster", 15, 9, _cluster, lambda row: _cluster(row, 200), left=True, ascending=True),
+    RunColumn("label", 18, 8, _label_cell, lambda row: _label_cell(row, 200).casefold(), left=True, ascending=True),
+    RunColumn(
+        "scenario", 26, 1, _run_name, lambda row: _run_name(replace(row, steps=0), 80), left=True, ascending=True
+    ),
+    RunColumn("cluster", 15, 9, _cluster_cell, lambda row: _cluster_cell(row, 200), left=True, ascending=True),
     *(_metric_column("req/s", 7, 1), _metric_column("p99 ms", 7, 2), _metric_column("failed", 7, 4)),
     *(_metric_column("elections", 9, 7), _metric_column("downtime", 9, 6), _metric_column("lost", 5, 3)),
-    RunColumn("verdict", 22, 5, _verdict, lambda row: row.verdict, left=True, ascending=True),
+    RunColumn("verdict", 22, 5, _verdict_cell, lambda row: row.verdict, left=True, ascending=True),
 )
 BY_TITLE = {column.title: column for column in COLUMNS}
 _TEXT_COLUMNS = ("label", "verdict", "scenario", "cluster")
@@ -187,7 +187,7 @@ _MIN_WIDTHS = {"when": 11, "label": 10, "scenario": 15, "cluster": 8, "verdict":
 
 
 def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn, int]]:
-    """Return the columns that fit, with their widths. Texts are shortened first, then columns dropped."""
+    """Return (column, width) of the columns that fit. Text columns are narrowed first, then columns are dropped."""
     widths = {column.title: column.width for column in COLUMNS}
     for title in _TEXT_COLUMNS if rows else ():
         column = BY_TITLE[title]
@@ -216,7 +216,7 @@ def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn
 
 @dataclass(frozen=True, slots=True)
 class SortOrder:
-    """The column by which the table is sorted, and the direction."""
+    """The ``title`` of the column by which the table is sorted, and the direction."""
 
     title: str = "when"
     reverse: bool = True
@@ -247,15 +247,15 @@ def filter_rows(rows: Sequence[RunRow], text: str) -> list[RunRow]:
     return [row for row in rows if all(word in _search_text(row) for word in words)] if words else list(rows)
 
 
-def with_steps_folded(rows: Sequence[RunRow], opened: Collection[str]) -> list[RunRow]:
-    """Return the rows with each series collapsed into one row, or followed by its steps if it is in ``opened``."""
+def with_steps_folded(rows: Sequence[RunRow], expanded_ids: Collection[str]) -> list[RunRow]:
+    """Collapse each series into one row, which is followed by its steps' rows if its ID is in ``expanded_ids``."""
     by_id, folded = {row.id: row for row in rows}, collapsed_steps(row.manifest for row in rows if row.manifest)
     hidden = {step.id for steps in folded.values() for step in steps}
     shown = []
     for row in (row for row in rows if row.id not in hidden):
         steps = folded.get(row.id, [])
-        shown.append(replace(row, steps=len(steps), is_open=row.id in opened) if steps else row)
-        shown += [replace(by_id[step.id], series=row.manifest) for step in steps if row.id in opened]
+        shown.append(replace(row, steps=len(steps), is_open=row.id in expanded_ids) if steps else row)
+        shown += [replace(by_id[step.id], series=row.manifest) for step in steps if row.id in expanded_ids]
     return shown
 
 

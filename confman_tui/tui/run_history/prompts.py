@@ -21,11 +21,12 @@ class LabelDialog(AskDialog[str]):
     """Prompts for a run's label; an empty result removes the label."""
 
     YES = "label it"
+    """The text of the confirm button."""
 
-    def __init__(self, run: str, present: str) -> None:
+    def __init__(self, run_id: str, current_label: str) -> None:
         super().__init__()
-        self._run = run
-        self._current_label = present
+        self._run = run_id
+        self._current_label = current_label
 
     def compose(self) -> ComposeResult:
         with Box("label", "enter · esc"):
@@ -42,13 +43,13 @@ class LabelDialog(AskDialog[str]):
         return clean(self.query_one(Input).value, MAX_LABEL_LENGTH)
 
 
-def delete_confirmation(chosen: Sequence[RunRow], rows: Sequence[RunRow]) -> ConfirmDialog:
-    ids = [row.id for row in chosen]
+def delete_confirmation(to_delete: Sequence[RunRow], all_rows: Sequence[RunRow]) -> ConfirmDialog:
+    ids = [row.id for row in to_delete]
     named = [
         *ids[:_MAX_LISTED_RUNS],
         *([f"and {len(ids) - _MAX_LISTED_RUNS} more"] if len(ids) > _MAX_LISTED_RUNS else []),
     ]
-    steps = sum(row.manifest is not None and row.manifest.parent in ids and row.id not in ids for row in rows)
+    steps = sum(row.manifest is not None and row.manifest.parent in ids and row.id not in ids for row in all_rows)
     if steps:
         named.append(f"with {'its' if len(ids) == 1 else 'their'} {steps} {'step' if steps == 1 else 'steps'}")
     one = len(ids) == 1

@@ -1,4 +1,4 @@
-"""Loads, compares and reports saved runs. These functions read files, so call them through `on_thread`."""
+"""Loads, compares and reports on saved runs. These functions read files, so call them through `on_thread`."""
 
 from __future__ import annotations
 
@@ -16,6 +16,8 @@ from confman_tui.tui.run_history.listing import RunRow
 
 @dataclass(frozen=True, slots=True)
 class SavedRunList:
+    """The table rows of all saved runs, and warnings about files that could not be read."""
+
     rows: tuple[RunRow, ...]
     problems: tuple[str, ...] = ()
 
@@ -63,6 +65,7 @@ def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> Compared
 
 
 def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:
+    """Return ``run`` and the runs of its label or ``--repeat`` group, unless ``other`` is in that group too."""
     mine, theirs = run.manifest, other.manifest
     if mine.label and mine.label != theirs.label:
         alike = (mine.kind, mine.scenario, mine.tier)

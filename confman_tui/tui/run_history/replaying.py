@@ -16,9 +16,9 @@ from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
 _TERMINATE_TIMEOUT_S = 2.0
 
 
-def command(run: str, output_dir: Path) -> list[str]:
+def command(run_id: str, output_dir: Path) -> list[str]:
     """Return the command that replays this run. A replay needs no API key, and gets none (`child_environment`)."""
-    return [sys.executable, "-P", "-m", "confman_tui", "replay", run, "--output-dir", str(output_dir)]
+    return [sys.executable, "-P", "-m", "confman_tui", "replay", run_id, "--output-dir", str(output_dir)]
 
 
 async def replay(app: App[int], argv: Sequence[str]) -> str:
@@ -26,7 +26,7 @@ async def replay(app: App[int], argv: Sequence[str]) -> str:
     try:
         # the app writes nothing meanwhile: the terminal belongs to the replay
         with app.batch_update(), app.suspend():
-            code = await _run(argv)
+            code = await _run_child_process(argv)
     except SuspendNotSupported:
         return "This terminal can't be given to a replay; `confman-tui replay` shows it."
     except OSError as error:
@@ -34,7 +34,7 @@ async def replay(app: App[int], argv: Sequence[str]) -> str:
     return "" if code in (EXIT_OK, EXIT_INTERRUPTED) else f"The replay ended with exit code {code}"
 
 
-async def _run(argv: Sequence[str]) -> int:
+async def _run_child_process(argv: Sequence[str]) -> int:
     process = await asyncio.create_subprocess_exec(*argv, env=child_environment())
     try:
         return await process.wait()

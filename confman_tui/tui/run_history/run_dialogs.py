@@ -1,4 +1,4 @@
-"""The dialogs of one saved scenario, watch, drill or series, built from the live dialogs' widgets."""
+"""The dialogs that show one saved run: a scenario, a ``confman-tui watch`` session, a drill or a series."""
 
 from __future__ import annotations
 
@@ -45,19 +45,17 @@ from confman_tui.tui.widgets.graphs.stream_graphs import LeaseGraph, WatchGraph
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 
 MAX_ELECTION_CARDS = 20
-"""A watch's dialog shows only the latest elections; its report has all."""
+"""The dialog of a `watch` session shows only this many of the latest elections; the report has all."""
 
 
 @dataclass(frozen=True, slots=True)
 class SavedRunActions:
-    """The callbacks that write a report of saved runs and replay a run."""
-
     report: Callable[[tuple[StoredRun, ...]], None]
     replay: Callable[[StoredRun], None]
 
 
 class OpenedDialog(Dialog[None]):
-    """Adds the report and replay keys to a saved run's dialog. List it last: Textual styles by the first base."""
+    """Mixin that adds the report and replay keys. List it as the last base, since Textual styles by the first base."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("o", "report", "Report", show=False),
@@ -88,11 +86,11 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
         manifest = run.stored.manifest
         names = {node: clean(name, 40) for node, name in short_names(manifest.cluster.nodes).items()}
-        super().__init__(row_of(run), names, renderer)
+        super().__init__(scenario_row_of(run), names, renderer)
         self.saved_run, self.run_actions = run, actions
         self._window = TimeWindow()
         self.course: GraphData | None = None
-        """The data of the timeline and the graphs; None until it has been loaded."""
+        """None until loaded."""
         self._stop = Stop()
         self._timeline = ClusterTimeline(self._window, writes=manifest.kind != "watch", id="kept-timeline")
         self._graphs = (
@@ -111,27 +109,29 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
 
     def on_mount(self) -> None:
         # (Textual also calls the handlers of the base classes)
-        self.query_one(Box).border_title = Content(title_of(self.saved_run.stored.manifest))
+        self.query_one(Box).border_title = Content(dialog_title(self.saved_run.stored.manifest))
         self._show_problems()
         self.run_worker(self._load_graphs(), group="course", exclusive=True, exit_on_error=False)
 
     def on_resize(self, event: Resize) -> None:
-        self.call_after_refresh(self._draw)
+        self.call_after_refresh(self._draw_graphs)
 
     def on_unmount(self) -> None:
         self._stop.set()
 
     def on_cluster_timeline_view_changed(self) -> None:
-        self._draw()
+        self._draw_graphs()
 
-    def action_zoom(self, closer: bool) -> None:
-        if self._window.zoom_in() if closer else self._window.zoom_out():
-            self._draw()
+    def action_zoom(self, zoom_in: bool) -> None:
+        if self._window.zoom_in() if zoom_in else self._window.zoom_out():
+            self._draw_graphs()
 
     def content_version(self) -> object:
+        """Return a value that changes when the graph data has loaded, so that the dialog is filled again."""
         return self.course is None
 
     def columns(self) -> tuple[list[Block], list[Block]]:
+        """Return the blocks of text and tables for the dialog's (left, right) columns."""
         stored = self.saved_run.stored
         if self.saved_run.result is None:
             return [text_block((f"No results: {listing.state_of(stored.manifest)}", "warn"))], [
@@ -150,7 +150,7 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         if found.span is not None:
             self._window.fit(self.saved_run.stored.manifest.scenario, *found.span)
         self._show_problems()
-        self._draw()
+        self._draw_graphs()
 
     def _show_problems(self) -> None:
         problems = list(self.saved_run.problems)
@@ -160,7 +160,7 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         head.display = bool(problems)
         head.update(Content("\n").join(Content.assemble((f"▲ {clean(one, 400)}", self.look.warn)) for one in problems))
 
-    def _draw(self) -> None:
+    def _draw_graphs(self) -> None:
         found = self.course
         shown = found is not None and found.span is not None
         for pane in (self._timeline, self.query_one("#kept-graphs")):
@@ -175,7 +175,7 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
             graph.show(graph.builder_for(axis, found.history, dict(self._names)))
 
 
-class OpenedWatch(OpenedScenario):
+class SavedWatchDialog(OpenedScenario):
     """The dialog of a saved `watch` session: its timeline, its elections, and the members' health."""
 
     def on_mount(self) -> None:
@@ -218,10 +218,10 @@ def dialog_for(run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions
         return OpenedDrill(run, renderer, actions)
     if run.series is not None:
         return OpenedSeries(run, renderer, actions)
-    return (OpenedWatch if run.stored.manifest.kind == "watch" else OpenedScenario)(run, renderer, actions)
+    return (SavedWatchDialog if run.stored.manifest.kind == "watch" else OpenedScenario)(run, renderer, actions)
 
 
-def title_of(run: Manifest) -> str:
+def dialog_title(run: Manifest) -> str:
     when = f"{datetime.fromtimestamp(run.started):%Y-%m-%d %H:%M:%S}"
     label = f" · {run.label}" if run.label else ""
     return clean(f"{run.scenario or run.kind} · {when}{label}", 100)
@@ -233,7 +233,7 @@ def initial_state_of(run: OpenedRun) -> UiState:
     return state
 
 
-def row_of(run: OpenedRun) -> Row:
+def scenario_row_of(run: OpenedRun) -> Row:
     manifest = run.stored.manifest
     known = next((one for one in CATALOGUE if one.name == manifest.of_scenario), DRILL)
     row = Row(replace(known, name=clean(manifest.scenario or manifest.kind, 60)))

@@ -23,12 +23,12 @@ _PRELOAD_ROWS = 20
 """How many rows are added in advance below the cursor or the visible area."""
 _CHUNK_PAUSE_S = 0.002
 """The pause between two chunks, so that Textual can measure one before the next."""
-MARK = "●"
-_ARROWS = {True: "▼", False: "▲"}
+MARKED_GLYPH = "●"
+_SORT_ARROW_BY_REVERSE = {True: "▼", False: "▲"}
 
 
 class RunTable(DataTable[Text]):
-    """A row per run. Only rows near the visible part are added; others follow when the cursor approaches."""
+    """The table of saved runs. Rows are added lazily, as the cursor or the visible area approaches them."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("home", "scroll_top", "First", show=False),
@@ -65,31 +65,31 @@ class RunTable(DataTable[Text]):
     def show(
         self,
         rows: Sequence[RunRow],
-        marked: Sequence[str],
+        marked_ids: Sequence[str],
         order: SortOrder,
-        keep: str | None,
+        cursor_id: str | None,
         *,
         follow_far: bool = False,
     ) -> None:
-        """Show these rows, with the cursor on the run whose ID is ``keep``. If that run is beyond the first
-        `CHUNK_ROWS` rows, the cursor moves there only with ``follow_far``."""
-        self._all_rows, self._marked, self._order = rows, marked, order
-        self._lay_out(keep, follow_far=follow_far)
+        """Show these rows, with the cursor on the run ``cursor_id``. If that run is beyond the first `CHUNK_ROWS` rows,
+        the cursor moves there only with ``follow_far``."""
+        self._all_rows, self._marked, self._order = rows, marked_ids, order
+        self._rebuild(cursor_id, follow_far=follow_far)
 
-    def mark(self, marked: Sequence[str]) -> None:
-        before, self._marked = set(self._marked), marked
+    def mark(self, marked_ids: Sequence[str]) -> None:
+        before, self._marked = set(self._marked), marked_ids
         look = self._theme_styles
-        for id_ in before ^ set(marked):
+        for id_ in before ^ set(marked_ids):
             index = next((at for at, row in enumerate(self._all_rows[: self.row_count]) if row.id == id_), None)
             if index is not None:
-                self.update_cell(id_, "mark", self._mark(self._all_rows[index], look))
+                self.update_cell(id_, "mark", self._marker_cell(self._all_rows[index], look))
 
     def on_mount(self) -> None:
-        self.app.theme_changed_signal.subscribe(self, lambda _: self._lay_out(self._cursor_run_id()))
+        self.app.theme_changed_signal.subscribe(self, lambda _: self._rebuild(self._cursor_run_id()))
 
     def on_resize(self, event: Resize) -> None:
         if columns_for(self._row_width, self._all_rows) != self._columns:
-            self._lay_out(self._cursor_run_id())
+            self._rebuild(self._cursor_run_id())
 
     def on_data_table_header_selected(self, event: DataTable.HeaderSelected) -> None:
         event.stop()
@@ -104,16 +104,16 @@ class RunTable(DataTable[Text]):
         self._preload_near(int(new_value) + self.size.height)
 
     async def action_last(self) -> None:
-        await self._go_to(len(self._all_rows) - 1)
+        await self._load_and_move_to(len(self._all_rows) - 1)
 
-    async def _go_to(self, place: int) -> None:
-        """Add the rows up to index ``place`` and move there, unless the table's rows are replaced meanwhile."""
+    async def _load_and_move_to(self, index: int) -> None:
+        """Add the rows up to ``index`` and move the cursor there, unless the rows are replaced meanwhile."""
         rows = self._all_rows
-        while self._all_rows is rows and self.row_count <= place < len(rows):
+        while self._all_rows is rows and self.row_count <= index < len(rows):
             self._add_chunk()
             await asyncio.sleep(_CHUNK_PAUSE_S)
         if self._all_rows is rows:
-            self.move_cursor(row=place)
+            self.move_cursor(row=index)
 
     @property
     def _row_width(self) -> int:
@@ -127,7 +127,7 @@ class RunTable(DataTable[Text]):
         row = self.at_cursor
         return row.id if row is not None else None
 
-    def _lay_out(self, keep: str | None, *, follow_far: bool = True) -> None:
+    def _rebuild(self, cursor_id: str | None, *, follow_far: bool = True) -> None:
         if not self.is_attached or not self.size.width:
             return
         self._columns = columns_for(self._row_width, self._all_rows)
@@ -136,18 +136,18 @@ class RunTable(DataTable[Text]):
         self._clearing = False
         self.add_column(Text(""), width=MARK_WIDTH, key="mark")
         for column, width in self._columns:
-            self.add_column(self._title(column, width), width=width + 1, key=column.title)
+            self.add_column(self._header_text(column, width), width=width + 1, key=column.title)
         self._add_chunk()
-        place = next((at for at, row in enumerate(self._all_rows) if row.id == keep), 0)
+        place = next((at for at, row in enumerate(self._all_rows) if row.id == cursor_id), 0)
         if place < self.row_count:
             self.move_cursor(row=place)
         elif follow_far:
-            self.run_worker(self._go_to(place), group="place", exclusive=True, exit_on_error=False)
+            self.run_worker(self._load_and_move_to(place), group="place", exclusive=True, exit_on_error=False)
 
-    def _title(self, column: RunColumn, width: int) -> Text:
+    def _header_text(self, column: RunColumn, width: int) -> Text:
         title = column.title
         if column.title == self._order.title:
-            arrow = _ARROWS[self._order.reverse]
+            arrow = _SORT_ARROW_BY_REVERSE[self._order.reverse]
             title = f"{title}{arrow}" if cell_len(title) < width else f"{title[: width - 1]}{arrow}"
         return Text(title.ljust(width) if column.left else title.rjust(width))
 
@@ -158,42 +158,42 @@ class RunTable(DataTable[Text]):
     def _add_chunk(self) -> None:
         look = self._theme_styles
         for row in self._all_rows[self.row_count : self.row_count + CHUNK_ROWS]:
-            self.add_row(self._mark(row, look), *self._cells(row, look), key=row.id)
+            self.add_row(self._marker_cell(row, look), *self._row_cells(row, look), key=row.id)
 
-    def _mark(self, row: RunRow, look: ThemeStyles) -> Text:
+    def _marker_cell(self, row: RunRow, theme: ThemeStyles) -> Text:
         marked = row.id in self._marked
-        mark = (MARK if marked else " ", f"bold {look.accent}")
-        return Text.assemble(mark, (row.marker.value, marker_style(row.marker, look)), end="")
+        mark = (MARKED_GLYPH if marked else " ", f"bold {theme.accent}")
+        return Text.assemble(mark, (row.marker.value, marker_style(row.marker, theme)), end="")
 
-    def _cells(self, row: RunRow, look: ThemeStyles) -> list[Text]:
-        plain = look.text if row.manifest is not None and row.marker is not RunMarker.PART else look.dim
+    def _row_cells(self, row: RunRow, theme: ThemeStyles) -> list[Text]:
+        plain = theme.text if row.manifest is not None and row.marker is not RunMarker.PART else theme.dim
         cells = []
         for column, width in self._columns:
             text = column.text(row, width)
             pad = " " * max(width - cell_len(text), 0)
-            style = _highlight_style(column.title, row, look) or plain
+            style = _highlight_style(column.title, row, theme) or plain
             cells.append(Text(text + pad if column.left else pad + text, style, end=""))
         return cells
 
 
-def marker_style(marker: RunMarker, look: ThemeStyles) -> str:
+def marker_style(marker: RunMarker, theme: ThemeStyles) -> str:
     colours = {
-        RunMarker.GOOD: look.good,
-        RunMarker.BROKEN: f"bold {look.alarm}",
-        RunMarker.DOUBTFUL: f"bold {look.warn}",
-        RunMarker.STOPPED: look.warn,
-        RunMarker.OVER_LIMIT: look.dim,
-        RunMarker.PART: look.dim,
-        RunMarker.DAMAGED: f"bold {look.alarm}",
-        RunMarker.NEWER: f"bold {look.warn}",
+        RunMarker.GOOD: theme.good,
+        RunMarker.BROKEN: f"bold {theme.alarm}",
+        RunMarker.DOUBTFUL: f"bold {theme.warn}",
+        RunMarker.STOPPED: theme.warn,
+        RunMarker.OVER_LIMIT: theme.dim,
+        RunMarker.PART: theme.dim,
+        RunMarker.DAMAGED: f"bold {theme.alarm}",
+        RunMarker.NEWER: f"bold {theme.warn}",
     }
     return colours[marker]
 
 
-def _highlight_style(title: str, row: RunRow, look: ThemeStyles) -> str:
-    if title == "verdict" and row.marker is not RunMarker.GOOD:
-        return marker_style(row.marker, look)
+def _highlight_style(column: str, row: RunRow, theme: ThemeStyles) -> str:
+    if column == "verdict" and row.marker is not RunMarker.GOOD:
+        return marker_style(row.marker, theme)
     metrics = row.manifest.figures if row.manifest is not None else None
-    if metrics is not None and ((title == "failed" and metrics.failed) or (title == "lost" and metrics.lost)):
-        return f"bold {look.alarm}"
-    return look.accent if title == "label" else ""
+    if metrics is not None and ((column == "failed" and metrics.failed) or (column == "lost" and metrics.lost)):
+        return f"bold {theme.alarm}"
+    return theme.accent if column == "label" else ""
