@@ -38,7 +38,7 @@ class EngineClosedError(RuntimeError):
 
 
 class Engine:
-    """Runs plans, one after another. Its methods may be called from any thread, and return at once."""
+    """Runs load plans one after another. Its methods may be called from any thread, and return at once."""
 
     def __init__(self, log_file: Path | None = None) -> None:
         """Locust's log goes to ``log_file``, or nowhere without one; never to stderr."""
@@ -55,7 +55,7 @@ class Engine:
         self._master: Master | None = None
         self._locustfile_run: LocustfileRun | None = None
         self._waiting_for_workers = False
-        self.on_trouble: Callable[[str], None] = lambda sentence: None
+        self.on_trouble: Callable[[str], None] = lambda message: None
         """Called with a message, on the engine's thread, as soon as a worker dies, is late or is refused."""
         self._fatal_error: BaseException | None = None
 
@@ -71,18 +71,11 @@ class Engine:
         self._started.wait()
 
     def run(
-        self,
-        plan: RunPlan,
-        *,
-        on_sample: Callable[[SecondSample], None],
-        observer: OperationSink | None = None,
+        self, plan: RunPlan, *, on_sample: Callable[[SecondSample], None], observer: OperationSink | None = None
     ) -> Future[RunOutcome]:
-        """Run ``plan``. ``on_sample`` and the observer are called on the engine's thread and must return at once.
-
-        The future gives the outcome, even of a run that was stopped. It raises `EngineBusyError` while another run is
-        in progress, `EngineClosedError` after `close`, or the error that broke the run. It can't be cancelled: use
-        `stop_run`.
-        """
+        """Run ``plan``. ``on_sample`` and ``observer`` (which records writes) are called on the engine's thread and
+        must not block. The future gives the outcome, even of a stopped run; use `stop_run` to cancel. It raises
+        `EngineBusyError` during another run, `EngineClosedError` after `close`, or the error that broke the run."""
         future: Future[RunOutcome] = Future()
         future.set_running_or_notify_cancel()
         self._post_command(partial(self._begin_run, plan, on_sample, observer, future), future)
@@ -94,20 +87,17 @@ class Engine:
         return self._thread.native_id if self._thread is not None else None
 
     def wait_for_workers(self, plan: WorkerPlan, *, on_wait: Callable[[WaitProgress], None]) -> Future[str]:
-        """Start the missing local workers and wait for the remote ones.
-
-        Workers stay until different ones are requested or the engine ends. ``on_wait`` is called on the engine's thread
-        several times a second, and `stop_run` ends the wait. The future gives the address at which workers join, or
-        raises `WorkerError`.
-        """
+        """Start the missing local workers and wait for the remote ones. Workers stay until different ones are requested
+        or the engine ends. ``on_wait`` is called on the engine's thread several times a second, and `stop_run` ends the
+        wait. The future gives the address at which workers join, or raises `WorkerError`."""
         future: Future[str] = Future()
         future.set_running_or_notify_cancel()
         self._post_command(partial(self._begin_worker_wait, plan, on_wait, future), future)
         return future
 
     def load_locustfile(self, plan: RunPlan, registry_file: str) -> Future[str]:
-        """Start the next run's workers and let them import the locustfile of ``plan``, which that run must use. The
-        future gives the file's digest, or raises UsageError (at once after `stop_run`)."""
+        """Start workers that import the locustfile of ``plan``, which the next run must use; ``registry_file`` lists
+        the seeded keys. The future gives the locustfile's digest, or raises UsageError (at once after `stop_run`)."""
         future: Future[str] = Future()
         future.set_running_or_notify_cancel()
         self._post_command(partial(self._begin_locustfile_load, plan, registry_file, future), future)
@@ -116,11 +106,10 @@ class Engine:
     def stop_run(self, *, within_s: float | None = None) -> None:
         """End the current run, if any: start no new requests, and keep sampling until those in flight end or time out.
         Without workers, requests are cut off after ``within_s``."""
-        self._post_command(partial(self._stop_all, within_s))
+        self._post_command(partial(self._stop_run_or_wait, within_s))
 
     def set_rate(self, rate: float) -> None:
-        """Change the requests per second of the current run, if it has a fixed rate (open loop). Requests that are
-        already due keep their times."""
+        """Change the current run's requests per second (open loop only). Requests already due keep their times."""
         self._post_command(lambda: self._run.set_rate(rate) if self._run is not None else None)
 
     def set_targets(
@@ -128,20 +117,19 @@ class Engine:
         leader: str | None,
         ready: tuple[str, ...],
         nodes: tuple[str, ...] = (),
-        others: Mapping[str, str] = NO_ALIASES,
+        aliases: Mapping[str, str] = NO_ALIASES,
     ) -> None:
         """Set the leader and the ``ready`` nodes, which serve reads, from each user's next request on. Only one thread
-        may call this. ``nodes`` are the configured nodes in the order in which users are assigned; the default is the
-        order in which they were first seen. ``others`` maps the alternative addresses that appear in redirects to those
-        nodes."""
+        may call this. ``nodes`` are the configured nodes in the order in which users are assigned (default: the order
+        of first appearance). ``aliases`` maps the alternative addresses in redirects to nodes."""
         before = self._target_board.current
-        self._target_board.publish(leader, ready, nodes, others)
+        self._target_board.publish(leader, ready, nodes, aliases)
         if self._target_board.current is not before and (self._master is not None or self._locustfile_run is not None):
             self._post_command(self._send_targets)
 
     @property
     def run_began(self) -> float | None:
-        """When the current run's first users started; None if no run has begun."""
+        """When the current run's first users started, in seconds since the epoch; None if no run has begun."""
         run = self._run
         began: float | None = run.began if run is not None else None
         return began
@@ -158,7 +146,7 @@ class Engine:
             self._closing = True
         if thread is None:
             return True
-        self._post_command(self._stop_all)
+        self._post_command(self._stop_run_or_wait)
         thread.join(timeout_s)
         ended = not thread.is_alive()
         if ended:
@@ -183,18 +171,18 @@ class Engine:
 
         hub = gevent.get_hub()
         hub.exception_stream = self._logs.stream()
-        wanted = Event()
+        woken = Event()
         # the callback runs in the hub itself and may not block: it only wakes the loop below. The watcher stays
         # referenced here, which also keeps an idle hub alive.
         wake = hub.loop.async_()
-        wake.start(wanted.set)
+        wake.start(woken.set)
         with self._lock:
             self._wakeup_watcher = wake
         self._started.set()
         try:
             while not (self._closing and self._run is None and not self._waiting_for_workers and not self._commands):
-                wanted.wait()
-                wanted.clear()
+                woken.wait()
+                woken.clear()
                 while self._commands:
                     self._commands.popleft()()
         except BaseException as error:
@@ -202,8 +190,8 @@ class Engine:
         finally:
             with self._lock:
                 self._wakeup_watcher = None
-                left, self._commands = self._commands, deque()
-            for command in left:
+                remaining, self._commands = self._commands, deque()
+            for command in remaining:
                 command()
             if self._master is not None:
                 self._master.close()
@@ -213,7 +201,7 @@ class Engine:
             wake.close()
             hub.destroy(destroy_loop=True)
 
-    def _stop_all(self, within_s: float | None = None) -> None:
+    def _stop_run_or_wait(self, within_s: float | None = None) -> None:
         if self._master is not None:
             self._master.cancel_wait()
         if self._run is not None:
@@ -227,7 +215,7 @@ class Engine:
             set_targets(self._target_board.current)
 
     def _check_idle(self, future: Future[Any]) -> bool:
-        """Return whether a run or a wait may begin; if not, fail ``future`` with the reason."""
+        """Return whether a run or a wait for workers may begin; if not, fail ``future`` with the reason."""
         if self._closing:
             future.set_exception(EngineClosedError("the load engine has ended"))
         elif self._run is not None or self._waiting_for_workers:
@@ -236,14 +224,14 @@ class Engine:
             return True
         return False
 
-    def _master_for(self, plan: WorkerPlan) -> Master:
+    def _get_or_create_master(self, plan: WorkerPlan) -> Master:
         from confman_tui.load.workers.master_side.master import Master
 
         if self._master is None or self._master.plan != plan:
             former, self._master = self._master, None
             if former is not None:
                 former.close()
-            self._master = Master(plan, lambda sentence: self.on_trouble(sentence))
+            self._master = Master(plan, lambda message: self.on_trouble(message))
         return self._master
 
     def _begin_worker_wait(
@@ -252,18 +240,18 @@ class Engine:
         if not self._check_idle(future):
             return
         try:
-            master = self._master_for(plan)
+            master = self._get_or_create_master(plan)
         except Exception as error:
             future.set_exception(error)
             return
         master.reset_cancel()
         self._waiting_for_workers = True
 
-        def waited() -> str:
+        def wait_for_address() -> str:
             master.wait_for_workers(on_wait)
             return master.address
 
-        self._spawn_for_future(waited, future)
+        self._spawn_for_future(wait_for_address, future)
 
     def _begin_locustfile_load(self, plan: RunPlan, registry_file: str, future: Future[str]) -> None:
         from confman_tui.load.locustfiles.run import LocustfileRun
@@ -272,7 +260,7 @@ class Engine:
             return
         if self._locustfile_run is not None:
             self._locustfile_run.close()
-        self._locustfile_run = LocustfileRun(self._target_board, lambda sentence: self.on_trouble(sentence))
+        self._locustfile_run = LocustfileRun(self._target_board, lambda message: self.on_trouble(message))
         self._waiting_for_workers = True
         self._spawn_for_future(partial(self._locustfile_run.load, plan, registry_file), future)
 
@@ -292,7 +280,7 @@ class Engine:
             return
         self._spawn_for_future(self._run.execute, future)
 
-    def _spawn_for_future(self, work: Callable[[], Any], future: Future[Any]) -> None:
+    def _spawn_for_future(self, function: Callable[[], Any], future: Future[Any]) -> None:
         import gevent
         from gevent.util import wrap_errors
 
@@ -305,7 +293,7 @@ class Engine:
             self._wakeup_watcher.send()
 
         # wrapped, so that gevent does not also log the error that the future raises
-        gevent.spawn(wrap_errors(BaseException, work)).link(end)
+        gevent.spawn(wrap_errors(BaseException, function)).link(end)
 
     def _make_run(
         self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None
@@ -322,5 +310,5 @@ class Engine:
 
         master = self._master
         if master is None or master.plan.size != plan.workers:
-            master = self._master_for(WorkerPlan(plan.workers))
+            master = self._get_or_create_master(WorkerPlan(plan.workers))
         return DistributedRun(plan, self._target_board, on_sample, observer, master)

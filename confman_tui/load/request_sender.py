@@ -1,4 +1,4 @@
-"""Sends a user's requests on gevent, by the rules of `confman_tui.clients.policy`."""
+"""Sends a Locust user's requests on gevent, handling redirects and logins as `confman_tui.clients.policy` says."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ from confman_tui.systems.interface import GRPC, Meaning, Request
 
 
 class Redirect(NamedTuple):
-    """The redirect that a request followed."""
+    """A redirect to ``node`` that arrived ``took_us`` after the request was sent to ``url`` at ``start_time`` (seconds
+    since the epoch)."""
 
     node: str
     took_us: int
     start_time: float
-    """When the request began, in seconds since the epoch."""
     url: str
 
 
@@ -42,20 +42,20 @@ class UserRequestSender:
 
     def __init__(
         self,
-        shared: RunContext,
+        context: RunContext,
         options: ClientOptions,
         check_body: Callable[[bytes], bool] | None = None,
         client: RequestClient | None = None,
     ) -> None:
         """``check_body``, if given, checks the body of each 200 response in place of the request's own check.
         ``client`` defaults to a new client."""
-        self._context = shared
-        self._credentials = shared.credentials
-        self._grpc = shared.plan.access.protocol == GRPC
+        self._context = context
+        self._credentials = context.credentials
+        self._grpc = context.plan.access.protocol == GRPC
         self._timeout_s = options.timeout_s
-        self._200_is_success = not shared.credentials.system.facts.is_plugin
+        self._200_is_success = not context.credentials.system.facts.is_plugin
         self._check_body = check_body
-        self._client = client or shared.make_client(options)
+        self._client = client or context.make_client(options)
         self.close = self._client.close
         self._raw_response: RawResponse | None = None
         self.node = ""
@@ -68,7 +68,9 @@ class UserRequestSender:
         """Send a request, and return its failure or None. ``limit_s`` can shorten the timeout."""
         self.node, self.prepared, self.redirect, self.redirect_us = node, prepared, None, None
         try:
-            failure = self._send_until_final(prepared, limit_s if limit_s < self._timeout_s else self._timeout_s)
+            failure = self._send_following_redirects_and_login(
+                prepared, limit_s if limit_s < self._timeout_s else self._timeout_s
+            )
         except Exception as error:
             failure = failures.failure_from_error(error)
         finally:
@@ -78,29 +80,31 @@ class UserRequestSender:
         self.response.error = failure
         return failure
 
-    def _send_until_final(self, prepared: PreparedRequest, timeout_s: float) -> RequestFailure | None:
-        shared, credentials, begun = self._context, self._credentials, perf_counter()
+    def _send_following_redirects_and_login(self, prepared: PreparedRequest, timeout_s: float) -> RequestFailure | None:
+        context, credentials, begun = self._context, self._credentials, perf_counter()
         deadline = begun + timeout_s
-        call = None
+        policy = None
         while True:
-            sent, self._raw_response = credentials.headers, None
-            response = self._raw_response = self._client.send_request(self.node, prepared.request, sent, deadline)
+            sent_headers, self._raw_response = credentials.headers, None
+            response = self._raw_response = self._client.send_request(
+                self.node, prepared.request, sent_headers, deadline
+            )
             status, body = response.status_code, response.content
             if response.fields.get(b"content-encoding") not in (None, b"", b"identity"):
                 return RequestFailure(Cause.WRONG_ANSWER, "compressed, which was not asked for")
             if status == 200 and self._200_is_success:
                 return None if (self._check_body or prepared.is_in)(body) else RequestFailure(Cause.WRONG_ANSWER)
-            call = call or RequestPolicy(self.node, credentials, shared.redirect_target)
+            policy = policy or RequestPolicy(self.node, credentials, context.redirect_target)
             location = response.header(b"location")
-            match call.next_action(sent, status, location, body):
+            match policy.next_action(sent_headers, status, location, body):
                 case NextAction.FOLLOW:
                     took_s, url = perf_counter() - begun, self.node + prepared.request.path
-                    self.node, self.redirect_us = call.node, int(took_s * 1_000_000)
-                    self.redirect = Redirect(call.node, self.redirect_us, time() - took_s, url)
+                    self.node, self.redirect_us = policy.node, int(took_s * 1_000_000)
+                    self.redirect = Redirect(policy.node, self.redirect_us, time() - took_s, url)
                 case NextAction.LOG_IN:
-                    if refusal := self._log_in(sent, deadline):
+                    if refusal := self._log_in(sent_headers, deadline):
                         return failures.failure_from_response(
-                            refusal.status, refusal.outcome, shared.short_name(self.node), grpc=self._grpc
+                            refusal.status, refusal.outcome, context.short_name(self.node), grpc=self._grpc
                         )
                 case NextAction.REDIRECTED_AGAIN:
                     return RequestFailure(Cause.REDIRECTED_AGAIN)
@@ -115,12 +119,12 @@ class UserRequestSender:
                     if (expects := getattr(prepared, "expects", None)) and expects(outcome, body):
                         return None
                     return failures.failure_from_response(
-                        status, outcome, shared.short_name(self.node), grpc=self._grpc
+                        status, outcome, context.short_name(self.node), grpc=self._grpc
                     )
 
-    def _log_in(self, sent: Mapping[str, str], deadline: float) -> LoginRefusal | None:
+    def _log_in(self, rejected_headers: Mapping[str, str], deadline: float) -> LoginRefusal | None:
         with gevent.Timeout(max(0.0, deadline - perf_counter()), TimeoutError), self._context.login_lock:
-            login = self._credentials.plan_login(sent)
+            login = self._credentials.plan_login(rejected_headers)
             if not isinstance(login, Login):
                 return login
             gevent.sleep(login.delay_s)
@@ -132,15 +136,15 @@ class _PingRequest(NamedTuple):
     request: Request
 
     def is_in(self, body: bytes | None) -> bool:
-        """Accept any response body."""
+        """Return True: any body counts as the expected response."""
         return True
 
 
-def ping(shared: RunContext, options: ClientOptions, node: str) -> bool:
+def ping(context: RunContext, options: ClientOptions, node: str) -> bool:
     """Return whether a node responds at all, on a new connection."""
-    sender = UserRequestSender(shared, options)
+    sender = UserRequestSender(context, options)
     try:
-        failure = sender.send(node, _PingRequest(shared.credentials.system.status_request))
+        failure = sender.send(node, _PingRequest(context.credentials.system.status_request))
     finally:
         sender.close()
     return failure is None or failure.cause not in NO_RESPONSE_CAUSES

@@ -35,9 +35,8 @@ class Balancer:
         """For each node that has stopped responding, when it is or was dropped."""
         self._pings = Group()
 
-    def choose(self, targets: Targets, user: int) -> str | None:
-        """Return the node for the user's next request, from all configured nodes and regardless of their polled health;
-        None without any."""
+    def choose(self, targets: Targets, user_number: int) -> str | None:
+        """Return the node for the user's next request, regardless of polled health; None if no node is configured."""
         nodes = targets.nodes
         if self._drop_at:
             at = self._clock()
@@ -47,26 +46,26 @@ class Balancer:
         if not self._pinned:
             self._round_robin_index += 1
             return nodes[self._round_robin_index % len(nodes)]
-        if self._pinned_nodes.get(user) not in nodes:
-            self._pinned_nodes[user] = nodes[user % len(nodes)]
-        return self._pinned_nodes[user]
+        if self._pinned_nodes.get(user_number) not in nodes:
+            self._pinned_nodes[user_number] = nodes[user_number % len(nodes)]
+        return self._pinned_nodes[user_number]
 
-    def would_use(self, targets: Targets, user: int, node: str) -> bool:
+    def would_use(self, targets: Targets, user_number: int, node: str) -> bool:
         """Return whether the user's requests could go to this node."""
-        return not self._pinned or self.choose(targets, user) == node
+        return not self._pinned or self.choose(targets, user_number) == node
 
     def time_left_s(self, node: str) -> float:
-        """Return the time until this node's keep-alive fails, which also ends the requests in flight."""
+        """Return the seconds until a silent node is dropped, which ends its requests in flight; else infinity."""
         left_s = self._drop_at.get(node, inf) - self._clock()
         return left_s if left_s > 0 else inf
 
-    def on_failure(self, node: str, cause: Cause, sent: float, ping: Callable[[str], bool]) -> None:
-        """Drop a node that did not respond, and ping it until it is back. ``ping`` blocks, and returns success."""
+    def on_failure(self, node: str, cause: Cause, sent_at: float, ping: Callable[[str], bool]) -> None:
+        """Drop a node that did not respond, and ping it until it responds. ``ping`` blocks, and returns success."""
         if cause not in NO_RESPONSE_CAUSES:
             return
         if node not in self._drop_at:
             self._pings.spawn(self._ping_until_back, node, ping)
-        drop_at = sent + self._keepalive_s if cause is Cause.TIMEOUT else sent
+        drop_at = sent_at + self._keepalive_s if cause is Cause.TIMEOUT else sent_at
         self._drop_at[node] = min(drop_at, self._drop_at.get(node, inf))
 
     def stop(self) -> None:

@@ -35,7 +35,7 @@ SHORTEST_SAMPLE_S = 0.001
 _MAX_SPAWN_RATE = 5000
 """The most users that are started per second: creating one takes some 30 µs on gevent's event loop."""
 _LAST_SECOND_EXTENSION_S = 0.25
-"""How much longer a run's last second may be, to include requests that end just after it."""
+"""How much a run's last one-second sample is extended, to include requests that end just after it."""
 
 
 def longest_request_s(plan: RunPlan) -> float:
@@ -54,13 +54,13 @@ class Run:
     def __init__(
         self,
         plan: RunPlan,
-        board: TargetBoard,
+        target_board: TargetBoard,
         on_sample: Callable[[SecondSample], None],
         observer: OperationSink | None,
     ) -> None:
         self._plan = plan
         self._on_sample = on_sample
-        self._context = context.RunContext(plan, board, observer)
+        self._context = context.RunContext(plan, target_board, observer)
         self._settle_write_log: Callable[[], None] | None = getattr(observer, "settle", None)
         """The observer's optional ``settle``, which processes its pending writes; called several times a second."""
         self._stop_requested = Event()
@@ -129,7 +129,7 @@ class Run:
                 sampling = [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]
                 helpers += sampling
                 runner.start(plan.users, spawn_rate=spawn_rate(plan.users))
-                runner.spawning_greenlet.link_exception(self._on_dead_greenlet)
+                runner.spawning_greenlet.link_exception(self._on_greenlet_error)
                 self._stop_requested.wait(None if seconds is None else started + seconds - now())
                 outcome = self._finish(environment, sampling)
                 if files is None:
@@ -145,14 +145,14 @@ class Run:
                     files.discard()
                 self._runner = None
 
-    def _finish(self, environment: Any, sampling: list[Any]) -> RunOutcome:
+    def _finish(self, environment: Any, sampling_greenlets: list[Any]) -> RunOutcome:
         """Wait for the requests in flight, stop the users, take the last sample, and return the totals."""
         runner, recorder, totals = self._runner, self._recorder, self._totals
         assert recorder is not None
         assert totals is not None
         self._context.stopping = True
         drained = self._wait_for_requests()
-        gevent.killall(sampling)
+        gevent.killall(sampling_greenlets)
         cpu, ended = time.thread_time(), now()
         # only sleeping users and requests over their limit are left: cut them off
         environment.stop_timeout = 0.0
@@ -173,7 +173,7 @@ class Run:
 
     def _wait_for_requests(self) -> bool:
         """Wait for the requests in flight; return False on a timeout. This precedes Locust's ``stop``, which inspects
-        the stack and so blocks the hub for some 25 ms, often a run's longest latency."""
+        the stack and so blocks the event loop for about 25 ms, longer than most runs' max latency."""
         begun, longest = now(), longest_request_s(self._plan)
         while self._context.in_flight:
             limit = min(longest, LONGEST_REQUEST_S) if self._stopped_early else longest
@@ -193,13 +193,13 @@ class Run:
                 gevent.sleep(_LAST_SECOND_EXTENSION_S)
             self._take_sample(now(), time.thread_time())
 
-    def _take_sample(self, at: float, cpu: float) -> None:
+    def _take_sample(self, at: float, thread_cpu_s: float) -> None:
         recorder, totals = self._recorder, self._totals
         assert recorder is not None
         assert totals is not None
         seconds = at - recorder.second_start
-        share = (cpu - self._last_thread_cpu_s) / seconds if seconds > 0 else 0.0
-        self._last_thread_cpu_s = cpu
+        share = (thread_cpu_s - self._last_thread_cpu_s) / seconds if seconds > 0 else 0.0
+        self._last_thread_cpu_s = thread_cpu_s
         lag, self._lag_s = self._lag_s, 0.0
         was_warm = totals.warmup_over
         second = recorder.close_second(at, self._context, users=self._user_count, engine_cpu=share, hub_lag_s=lag)
@@ -211,6 +211,7 @@ class Run:
         self._on_sample(sample)
 
     def _tick(self) -> None:
+        """Every `TICK_S`, measure the event-loop lag, process recorded writes, and report stalled requests."""
         due = now() + TICK_S
         while True:
             gevent.sleep(max(0.0, due - now()))
@@ -230,10 +231,10 @@ class Run:
 
     def _spawn(self, function: Callable[..., None], *arguments: Any) -> Any:
         greenlet = gevent.spawn(function, *arguments)
-        greenlet.link_exception(self._on_dead_greenlet)
+        greenlet.link_exception(self._on_greenlet_error)
         return greenlet
 
-    def _on_dead_greenlet(self, greenlet: Any) -> None:
+    def _on_greenlet_error(self, greenlet: Any) -> None:
         self._fail(greenlet.exception)
 
     def _on_user_error(self, exception: BaseException, **_: Any) -> None:
@@ -246,8 +247,8 @@ class Run:
         self._stop_requested.set()
 
 
-def spawn_rate(count: int) -> int:
-    return min(max(count, 1), _MAX_SPAWN_RATE)
+def spawn_rate(user_count: int) -> int:
+    return min(max(user_count, 1), _MAX_SPAWN_RATE)
 
 
 USER_CLASSES = (users.WriteUser, users.MixedUser, users.ReadUser)

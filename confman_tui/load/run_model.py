@@ -19,7 +19,7 @@ from confman_tui.workloads.keyspace import KeySpace
 
 
 class Cause(StrEnum):
-    """Why a request failed; one row each in tables and files."""
+    """Why a request failed."""
 
     REFUSED = "refused"
     """Nothing listens at the port: the request was not sent."""
@@ -69,7 +69,7 @@ LOCUST_ROWS = {kind: (kind.upper(), f"/config/[key] {kind.upper()}") for kind in
 
 @dataclass(frozen=True, slots=True)
 class RunPlan:
-    """Everything the engine needs to know about one run."""
+    """Everything the engine needs to know about one run. ``keys`` are the seeded (namespace, key) pairs to read."""
 
     scenario: str
     users: int
@@ -99,11 +99,11 @@ class RunPlan:
     access: Access = CONFMANS_ACCESS
     """The system, protocol, read consistency and account that requests use."""
     writes: Reads | None = None
-    """Which nodes get the writes; None: the default of `writes_to`."""
+    """Which nodes get the writes (`Reads` names a set of nodes); None: the default of `writes_to`."""
     full_history: bool = False
     """Whether Locust's ``_stats_history.csv`` has rows for each kind of request (`CsvFiles`)."""
     key_space: KeySpace | None = None
-    """The workload's own keys, once they are seeded."""
+    """The keys that overwrites, deletes, lists and compare-and-swaps work on; None until they are seeded."""
     routing: Routing = Routing.HEALTHY
     keepalive_s: float = KEEPALIVE_S
     """How long a silent node stays in use, unless the routing is `Routing.HEALTHY`."""
@@ -119,7 +119,7 @@ class RunPlan:
 
     @property
     def writes_to(self) -> Reads:
-        """Which nodes get the writes, given the routing, the target and the system."""
+        """Which nodes get the writes, given the routing, the target and the system (`Reads` names a set of nodes)."""
         if self.routing is not Routing.HEALTHY:
             return Reads.ALL
         if self.writes is not None:
@@ -131,7 +131,7 @@ class RunPlan:
 
     @property
     def value_bytes(self) -> int:
-        """Mean size of the values that are written or, if none are, of those that are read; 0: not known."""
+        """The mean size of written values or, in a read-only run, of the values read; 0 if unknown."""
         return self.seeded_bytes if self.workload.read_only else self.workload.mean_bytes(self.payload_bytes)
 
 
@@ -144,7 +144,7 @@ class OperationSample:
     p50_us: int | None = None
     p99_us: int | None = None
     latencies: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
-    """Successful requests by latency in µs. Empty after `SecondSample.compacted`."""
+    """The number of successful requests by latency in µs. Empty after `SecondSample.compacted`."""
 
     @classmethod
     def merged(cls, parts: Collection[OperationSample]) -> OperationSample:
@@ -153,7 +153,7 @@ class OperationSample:
 
 
 def merged_latencies(parts: Iterable[Mapping[int, int]]) -> Mapping[int, int]:
-    """Return the sum of several counts by latency. A single non-empty mapping is not copied."""
+    """Add up mappings of latency to request count. A single non-empty mapping is not copied."""
     filled = [part for part in parts if part]
     if len(filled) == 1:
         return filled[0]
@@ -165,11 +165,11 @@ def merged_latencies(parts: Iterable[Mapping[int, int]]) -> Mapping[int, int]:
 
 @dataclass(frozen=True, slots=True)
 class SecondSample:
-    """The exact metrics of the requests that ended within one second of a run."""
+    """The exact metrics of the requests that ended within one second of a run, [start, end). Latencies are of the
+    successful requests, and None without any. ``per_node`` counts the requests by node."""
 
     start: float
     end: float
-    """The sample covers [start, end)."""
     users: int
     reads_ok: int
     writes_ok: int
@@ -178,7 +178,6 @@ class SecondSample:
     p95_us: int | None
     p99_us: int | None
     max_us: int | None
-    """Latencies are of the second's successful requests; None without any."""
     in_flight: int
     oldest_in_flight_s: float
     per_node: Mapping[str, int]
@@ -204,14 +203,13 @@ class SecondSample:
     reads_within: tuple[tuple[float, float, int, int], ...] = ()
     """Read counts as (start, end, succeeded, failed), for each interval of some 50 ms in which a read ended."""
     latencies: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
-    """Successful requests by latency in µs. Must not be changed."""
+    """The number of successful requests by latency in µs. Must not be changed."""
     worker_wait: Mapping[str, float] = field(default_factory=dict)
     """The share of time in which each worker was ready to run but had no core (Linux only)."""
     error_texts: Mapping[str, int] = field(default_factory=dict)
     operations: Mapping[OperationKind, OperationSample] = field(default_factory=dict)
     client_stall_s: float | None = None
-    """The longest time that one user waited for a successful request, among the waits that ended in this second or
-    still go on."""
+    """The longest time that one user waited for a success, among the waits that ended in this second or go on."""
     stalled: tuple[int, ...] = field(default=(), repr=False)
     """The numbers of the users that had a failed request or waited at least a second. Empty after `compacted`."""
     still_stalled: int = 0
@@ -243,8 +241,8 @@ class SecondSample:
 
 @dataclass(frozen=True, slots=True)
 class OpeningSeconds:
-    """A run's first seconds (connection set-up, the server's warm-up), shown separately. With a warm-up they are the
-    warm-up, which the outcome leaves out; otherwise the outcome includes them."""
+    """The metrics of a run's first seconds, when connections are set up and the server warms up. The fields that start
+    with ``rest_`` describe the remainder of the run."""
 
     seconds: float
     ok: int
@@ -253,14 +251,14 @@ class OpeningSeconds:
     p99_us: int | None
     max_us: int | None
     left_out: bool
-    """Whether these seconds were a warm-up, which the run's totals exclude."""
+    """Whether the run's totals exclude these seconds, which they do only if a warm-up was configured."""
     rest_rps: float
-    """Successful requests per second after the opening seconds, which all ``rest_`` fields describe."""
     rest_p50_us: int | None
     rest_p99_us: int | None
 
     @property
     def rps(self) -> float:
+        """Successful requests per second, like ``rest_rps``."""
         return self.ok / self.seconds if self.seconds > 0 else 0.0
 
 
@@ -281,7 +279,8 @@ class UncorrectedLatencies:
 
 @dataclass(frozen=True, slots=True)
 class NodeOutcome:
-    """A run's requests to one node. A redirected request counts, with its whole time, for its first node."""
+    """The totals of a run's requests to one node. A redirected request counts, with its whole latency, for the node
+    that it was first sent to. Percentiles are of the successful requests, and None without any."""
 
     node: str
     reads_ok: int
@@ -290,7 +289,6 @@ class NodeOutcome:
     writes_failed: int
     p50_us: int | None
     p99_us: int | None
-    """Percentiles are of the successful requests; None without any."""
 
     @property
     def ok(self) -> int:
@@ -334,12 +332,11 @@ class OperationOutcome:
 
 @dataclass(frozen=True, slots=True)
 class TaskError:
-    """The exceptions that a locustfile's code raised at one place."""
+    """The exceptions that a locustfile's code raised at one place; ``frames`` is the traceback, outermost first."""
 
     count: int
     message: str
     frames: tuple[str, ...]
-    """The traceback, outermost call first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -352,7 +349,7 @@ class RunOutcome:
     failures: int
     failures_by_cause: Mapping[Cause, int]
     error_texts: Mapping[str, int]
-    """Normalised texts of what went wrong, with their counts (no key, no URL path in them)."""
+    """The number of failures by normalised error text, which has no key or URL path in it."""
     reads_ok: int
     writes_ok: int
     p50_us: int | None
@@ -367,6 +364,7 @@ class RunOutcome:
     read_histogram: str
     write_histogram: str
     per_node: Mapping[str, int]
+    """The number of requests by node."""
     redirected: int
     files: tuple[Path, ...]
     stopped_early: bool
@@ -376,22 +374,21 @@ class RunOutcome:
     """Median time that redirects added to successful requests; None when none was redirected."""
     redirect_max_us: int | None = None
     file_error: str = ""
-    """Why Locust's files could not be written, one sentence; empty when they were, or none were wanted."""
+    """Why Locust's CSV files could not be written; empty if they were written or not requested."""
     opening: OpeningSeconds | None = None
-    """The first seconds, separately; None if the run was too short for that."""
+    """The metrics of the run's first seconds; None if the run was too short to report them separately."""
     uncorrected: UncorrectedLatencies | None = None
     """Latencies from each request's actual start; None in a closed loop."""
     not_started: int = 0
     """Open loop: requests that were due before the run's end and never began."""
     schedule_lag_s: float = 0.0
-    """Open loop: the longest time that a request began after it was due, or waited and never began."""
+    """Open loop: the longest time that a request was overdue, whether or not it was eventually sent."""
     invalid: str = ""
     """Why the run did not generate the requested load (a worker died, for example); empty if it did."""
     by_node: tuple[NodeOutcome, ...] = ()
     """The totals of each node that received requests, sorted by address; they add up to the run's totals."""
     operations: Mapping[OperationKind, OperationOutcome] = field(default_factory=dict)
-    """The totals of each kind of operation that was sent; the read and write totals are their sums. Empty in runs saved
-    by 0.2.0."""
+    """The totals by kind of operation, which add up to the read and write totals. Empty in runs saved by 0.2.0."""
     client_stall_s: float | None = None
     """The longest that one user went without a success, think time excluded. None in runs saved by 0.2.0."""
     stalled_users: int = 0
@@ -410,8 +407,9 @@ class RunOutcome:
 
 @dataclass(frozen=True, slots=True)
 class EngineHealth:
+    """The load engine's current state. While ``stopping``, a run only waits for its requests in flight."""
+
     running: bool = False
     stopping: bool = False
-    """The run starts no new requests and waits for those in flight."""
     users: int = 0
     in_flight: int = 0

@@ -27,7 +27,7 @@ MAX_DEFAULT_USERS = 256
 BACKLOG_GRACE_S = 0.01
 """A request that has been due for less than this long is about to begin, and does not count as backlog."""
 _TOLERANCE_S = 5e-7
-"""Tolerance when comparing due times: seconds since the epoch are exact to 0.24 µs."""
+"""The tolerance for comparing due times, since a float of seconds since the epoch is only exact to 0.24 µs."""
 
 
 def default_open_loop_users(rate: float, scenario_users: int, request_timeout_s: float = REQUEST_TIMEOUT_S) -> int:
@@ -36,7 +36,7 @@ def default_open_loop_users(rate: float, scenario_users: int, request_timeout_s:
     return max(scenario_users, min(MAX_DEFAULT_USERS, ceil(rate * max(request_timeout_s, REQUEST_TIMEOUT_S))))
 
 
-def _period(rate: float) -> float:
+def _request_interval_s(rate: float) -> float:
     return 1.0 / rate if rate > 0 else inf
 
 
@@ -56,7 +56,7 @@ class _RateSegment:
         elif until < inf:
             self.count = max(0, ceil((until - base - _TOLERANCE_S) / period))
 
-    def due_by(self, at: float) -> float:
+    def count_due(self, at: float) -> float:
         """Return how many of the segment's requests are due by the time ``at``."""
         return 0 if at < self.base else min(self.count, floor((at - self.base + _TOLERANCE_S) / self.period) + 1)
 
@@ -80,10 +80,9 @@ class Schedule:
         self._closed = False
 
     def begin(self, at: float, until: float = inf) -> None:
-        """Start the schedule, with requests due from ``at`` to ``until``. If this is not called, the first `take_due`
-        starts it."""
+        """Make requests due from the time ``at`` to ``until``. Without this call, the first `take_due` begins."""
         self._ends_at = until
-        self._segments = deque((_RateSegment(at, _period(self.rate), until),))
+        self._segments = deque((_RateSegment(at, _request_interval_s(self.rate), until),))
 
     # -- what the users do
 
@@ -112,6 +111,7 @@ class Schedule:
         return None
 
     def new_waiter(self) -> Any:
+        """Return the object on which one user blocks in `wait`."""
         return Waiter(gevent.get_hub())
 
     def wait(self, waiter: Any) -> float | None:
@@ -165,12 +165,12 @@ class Schedule:
     # -- what the run does
 
     def set_rate(self, rate: float, at: float) -> None:
-        """Change the pace from now on. Requests that are already due keep their times."""
+        """Change the requests per second from the time ``at`` on. Requests that are already due keep their times."""
         if not self._segments:
             self.begin(at, self._ends_at)
         last = self._segments[-1]
-        due = last.due_by(at)
-        period = _period(rate)
+        due = last.count_due(at)
+        period = _request_interval_s(rate)
         base = max(at, last.base + (due - 1) * last.period + period if due else min(last.base, at + period))
         last.count = due
         self.rate = rate
@@ -185,17 +185,17 @@ class Schedule:
         self._ends_at = at
         if self._segments:
             last = self._segments[-1]
-            last.count = last.due_by(at)
+            last.count = last.count_due(at)
 
     def not_started(self, at: float) -> int:
         """Return how many requests that were due by ``at`` have not begun. Until the schedule ends, those that became
         due within the last `BACKLOG_GRACE_S` are not counted."""
         horizon = at if at >= self._ends_at else at - BACKLOG_GRACE_S
-        due = sum(segment.due_by(horizon) for segment in self._segments)
+        due = sum(segment.count_due(horizon) for segment in self._segments)
         return max(0, int(due) - self._taken_from_first_segment) + self._claimed_count - self._started_count
 
     def pop_max_lag_s(self, at: float) -> float:
-        """Return the longest time that a request began late since the last call, or is overdue at ``at``."""
+        """Return and reset the max delay of a request's start, including requests that are still overdue at ``at``."""
         late, self._max_late_s = self._max_late_s, 0.0
         due = self._next_due_time()
         return late if due is None else max(late, min(at, self._ends_at) - due)

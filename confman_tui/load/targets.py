@@ -30,36 +30,35 @@ class Targets:
         leading = self.leader or self.last_leader
         object.__setattr__(self, "followers", tuple(node for node in self.nodes if node != leading))
 
-    def for_leader(self, index: int) -> str | None:
-        """Return the leader or else the last known leader, so that an outage shows as failures. If none was ever known,
-        return any node, or None without one."""
-        return self.leader or self.last_leader or self.for_any(index)
+    def for_leader(self, user_number: int) -> str | None:
+        """Return the leader, else the last known leader (so that an outage shows as failures), else any node."""
+        return self.leader or self.last_leader or self.for_any(user_number)
 
-    def for_any(self, index: int) -> str | None:
-        """Return the node for user number ``index``, round-robin over all nodes. A user leaves its own node only while
-        that is not ready, so a failure moves only that node's users, and recovery brings them back."""
+    def for_any(self, user_number: int) -> str | None:
+        """Return a user's node, round-robin over all nodes. A user leaves its node only while that node is not ready,
+        so a failure moves only that node's users, and recovery brings them back."""
         if self.nodes:
-            home = self.nodes[index % len(self.nodes)]
+            home = self.nodes[user_number % len(self.nodes)]
             if not self.ready or home in self.ready:
                 return home
-        return self.ready[index % len(self.ready)] if self.ready else None
+        return self.ready[user_number % len(self.ready)] if self.ready else None
 
-    def for_endpoint(self, index: int) -> str | None:
+    def for_endpoint(self, user_number: int) -> str | None:
         """Return the first configured node, whatever the user number; None without any node."""
-        return self.nodes[0] if self.nodes else self.for_any(index)
+        return self.nodes[0] if self.nodes else self.for_any(user_number)
 
-    def for_follower(self, index: int) -> str | None:
-        """Return the node for user number ``index``, round-robin over the followers. A user whose follower is not ready
-        moves to a ready follower or, without any, to `for_any`'s choice, which may be the leader."""
+    def for_follower(self, user_number: int) -> str | None:
+        """Return a user's node, round-robin over the followers. A user whose follower is not ready moves to a ready
+        follower or, without any, to `for_any`'s choice, which may be the leader."""
         followers = self.followers
         if followers:
-            home = followers[index % len(followers)]
+            home = followers[user_number % len(followers)]
             if not self.ready or home in self.ready:
                 return home
-            others = [node for node in followers if node in self.ready]
-            if others:
-                return others[index % len(others)]
-        return self.for_any(index)
+            ready_followers = [node for node in followers if node in self.ready]
+            if ready_followers:
+                return ready_followers[user_number % len(ready_followers)]
+        return self.for_any(user_number)
 
 
 Route = Callable[[Targets, int], str | None]
@@ -88,11 +87,11 @@ class TargetBoard:
         leader: str | None,
         ready: tuple[str, ...],
         nodes: tuple[str, ...] = (),
-        others: Mapping[str, str] = NO_ALIASES,
+        aliases: Mapping[str, str] = NO_ALIASES,
     ) -> None:
         """Replace the targets. ``nodes`` are the configured nodes in order; if empty, all nodes seen so far are used.
-        ``others`` maps alternative addresses to nodes."""
+        ``aliases`` maps alternative addresses to nodes."""
         old = self.current
         seen = tuple(dict.fromkeys((*(nodes or old.nodes), *ready, *((leader,) if leader else ()))))
-        if (old.leader, old.ready, old.nodes, old.others) != (leader, ready, seen, others):
-            self.current = Targets(leader, ready, leader or old.last_leader, seen, dict(others))
+        if (old.leader, old.ready, old.nodes, old.others) != (leader, ready, seen, aliases):
+            self.current = Targets(leader, ready, leader or old.last_leader, seen, dict(aliases))

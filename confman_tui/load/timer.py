@@ -36,7 +36,7 @@ class _Itimerspec(ctypes.Structure):
 class TimerfdTimer:
     """A `HubTimer` on a timerfd. Raises OSError or AttributeError on systems without timerfd."""
 
-    def __init__(self, loop: Any, call: Callable[[], None]) -> None:
+    def __init__(self, loop: Any, callback: Callable[[], None]) -> None:
         library = ctypes.CDLL(None, use_errno=True)
         self._settime = library.timerfd_settime
         self._fd = library.timerfd_create(_CLOCK_MONOTONIC, os.O_NONBLOCK | os.O_CLOEXEC)
@@ -44,16 +44,16 @@ class TimerfdTimer:
             raise OSError(ctypes.get_errno(), "timerfd_create")
         self._interval = _Itimerspec()
         self._interval_pointer = ctypes.byref(self._interval)
-        self._callback = call
+        self._callback = callback
         self._watcher = loop.io(self._fd, _READ_EVENT)
         self._watcher.start(self._on_expired)
 
     def set(self, seconds: float) -> None:
         # a value of 0 would disarm the timer
-        whole, parts = divmod(max(1, int(seconds * 1e9)), 1_000_000_000)
+        whole_seconds, nanoseconds = divmod(max(1, int(seconds * 1e9)), 1_000_000_000)
         first = self._interval.first
-        first.seconds = whole
-        first.nanoseconds = parts
+        first.seconds = whole_seconds
+        first.nanoseconds = nanoseconds
         self._settime(self._fd, 0, self._interval_pointer, None)
 
     def _on_expired(self) -> None:
@@ -76,9 +76,9 @@ class TimerfdTimer:
 class GeventTimer:
     """A `HubTimer` on a timer of gevent's, for systems without timerfd."""
 
-    def __init__(self, loop: Any, call: Callable[[], None]) -> None:
+    def __init__(self, loop: Any, callback: Callable[[], None]) -> None:
         self._loop = loop
-        self._callback = call
+        self._callback = callback
         self._timer: Any = None
 
     def set(self, seconds: float) -> None:
@@ -93,8 +93,8 @@ class GeventTimer:
             self._timer = None
 
 
-def make_timer(loop: Any, call: Callable[[], None]) -> HubTimer:
+def make_timer(loop: Any, callback: Callable[[], None]) -> HubTimer:
     try:
-        return TimerfdTimer(loop, call)
+        return TimerfdTimer(loop, callback)
     except (OSError, AttributeError):
-        return GeventTimer(loop, call)
+        return GeventTimer(loop, callback)

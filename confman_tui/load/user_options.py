@@ -1,4 +1,4 @@
-"""Applies the attributes by which a locustfile configures a `FastHttpUser` to our own client."""
+"""Configures this program's HTTP client from a `FastHttpUser`'s attributes, such as its timeouts and headers."""
 
 from __future__ import annotations
 
@@ -13,22 +13,22 @@ from confman_tui.load.context import RunContext
 from confman_tui.load.transport.node_socket import ClientOptions
 
 
-def apply_plan(user: Any, shared: RunContext) -> None:
+def apply_plan(user: Any, context: RunContext) -> None:
     """Set a user's timeout from the run's plan, except under the ``locust`` command, and its TLS context unless its
     class defines one. Call it before Locust creates the user's client."""
-    if not shared.stock:
-        user.network_timeout, user.insecure = shared.plan.request_timeout_s, shared.plan.tls.insecure
+    if not context.stock:
+        user.network_timeout, user.insecure = context.plan.request_timeout_s, context.plan.tls.insecure
     if user.ssl_context_factory is None:
-        own = user.insecure and shared.stock
-        user.ssl_context_factory = _unverified_context if own else shared.ssl_context
+        own = user.insecure and context.stock
+        user.ssl_context_factory = _unverified_context if own else context.ssl_context
 
 
-def client_options(user: Any, shared: RunContext) -> ClientOptions:
+def client_options(user: Any, context: RunContext) -> ClientOptions:
     headers = dict(user.default_headers or {})
     if user.client.auth_header:
         headers["Authorization"] = user.client.auth_header
     options = ClientOptions(
-        shared.max_body_bytes, user.network_timeout, user.ssl_context_factory, user.connection_timeout, headers
+        context.max_body_bytes, user.network_timeout, user.ssl_context_factory, user.connection_timeout, headers
     )
     return replace(options, proxy=(user.proxy_host, user.proxy_port)) if user.proxy_host else options
 

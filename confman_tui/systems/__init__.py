@@ -18,6 +18,7 @@ CONFMANS_ACCESS: Final = Access()
 
 
 def supports(system: System, operation: str) -> bool:
+    """Return whether a system supports a workload operation, such as "put", "list" or "cas"."""
     if operation == "cas":
         return isinstance(system, Swaps)
     return operation in ("get", "put", "overwrite", "delete") or (operation == "list" and not system.facts.is_plugin)

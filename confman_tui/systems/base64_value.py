@@ -25,7 +25,7 @@ class EncodedValue:
         self._unpadded_length = (known.size * 4 + 2) // 3
 
     def is_behind(self, body: bytes, name: bytes, start: int) -> bool:
-        """Return whether the value follows the first occurrence of the field ``name`` in ``body[start:]``."""
+        """Return whether the expected value comes right after the first JSON field ``name`` in ``body[start:]``."""
         at = body.find(name, start) + len(name)
         end = at + self._unpadded_length
         return (
@@ -36,6 +36,7 @@ class EncodedValue:
 
 
 def text_of(encoded: object) -> str:
+    """Decode a base64 string to text. Raises ValueError for anything else."""
     if not isinstance(encoded, str):
         raise ValueError("no base64")
     return b64decode(encoded, validate=True).decode("utf-8", "replace")

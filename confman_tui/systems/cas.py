@@ -1,4 +1,4 @@
-"""Compare-and-swap: the optional part of a system that has conditional writes."""
+"""The optional interfaces of a system with conditional writes: compare-and-swap, and testing the value size limit."""
 
 from __future__ import annotations
 
@@ -36,10 +36,11 @@ class Swaps(Protocol):
         """Parse the response to `swap`, whatever its status. Raises one of `MALFORMED` for an error."""
 
     def versioned(self, body: bytes) -> Versioned:
-        """Parse the body of a successful `System.read`. Raises one of `MALFORMED`."""
+        """Parse the value and revision from the body of a successful `System.read`. Raises one of `MALFORMED`."""
 
 
 FUTURE_REVISION = 10**15
+"""A revision that no key has reached, so that a write which is conditional on it is never applied."""
 
 
 @runtime_checkable
@@ -47,4 +48,4 @@ class LimitsValues(Protocol):
     """A system whose value size limit is configurable on the server, so `Facts.largest_value` is only a default."""
 
     def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
-        """Build a write that tests the size limit without changing data, as it is conditional on `FUTURE_REVISION`."""
+        """Build a write that is never applied, to test the size limit (with ``cas``, that of a compare-and-swap)."""

@@ -42,17 +42,17 @@ _MAX_TERM: Final = 2**63 - 1
 """Terms are signed 64-bit integers."""
 _MAX_ERROR_BYTES: Final = 64 * 1024
 
-_DONE: Final = Outcome(Meaning.DONE, False)
+_SUCCESS: Final = Outcome(Meaning.DONE, False)
 _OUTCOME_BY_STATUS: Final = {
-    200: _DONE,
-    201: _DONE,
-    204: _DONE,
+    200: _SUCCESS,
+    201: _SUCCESS,
+    204: _SUCCESS,
     307: Outcome(Meaning.ELSEWHERE, True),
     308: Outcome(Meaning.ELSEWHERE, True),
     401: Outcome(Meaning.LOGIN, True),
     403: Outcome(Meaning.FORBIDDEN, True),
 }
-_MEANING_BY_TITLE: Final = {
+_MEANING_BY_PROBLEM_TITLE: Final = {
     "No leader available": (Meaning.NO_LEADER, True),
     # it may be committed later: when the followers are back
     "Replication failed": (Meaning.NOT_REPLICATED, False),
@@ -60,6 +60,8 @@ _MEANING_BY_TITLE: Final = {
 
 
 class Confman:
+    """The `System` for Confman. `System` documents the methods."""
+
     facts = Facts(
         name="confman",
         title="Confman",
@@ -133,14 +135,14 @@ class Confman:
         raise ValueError("Confman has no tokens")
 
     def outcome(self, code: int, body: bytes | None) -> Outcome:
-        """Classify a response. Errors are RFC 9457 problems, except routing and API key errors, which are empty."""
+        """Classify a response. Error bodies are RFC 9457 problem details, or empty for routing and API key errors."""
         known = _OUTCOME_BY_STATUS.get(code)
         if known is not None:
             return known
         title = _problem_title(body)
         if code in (503, 504) and title:
             # any other title is the read barrier's
-            return Outcome(*_MEANING_BY_TITLE.get(title, (Meaning.BUSY, False)), title)
+            return Outcome(*_MEANING_BY_PROBLEM_TITLE.get(title, (Meaning.BUSY, False)), title)
         if code == 404 and title:
             return Outcome(Meaning.MISSING, False, title)
         # A follower answers an empty 500 for a name beyond ASCII, which its Location can't contain.
@@ -170,8 +172,7 @@ class Confman:
         return Request("PUT", namespace_path(namespace), body.encode(), _WRITE_HEADERS)
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
-        """Build a request that deletes a key or a namespace. Keys of a namespace that was never created are not
-        deleted."""
+        """Build a request that deletes a key or a namespace. A namespace that was never created keeps its keys."""
         return Request("DELETE", namespace_path(namespace) if key is None else entry_path(namespace, key))
 
     def is_deleted(self, body: bytes) -> bool:
@@ -196,6 +197,7 @@ class Confman:
         )
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
+        """Count the keys in the namespaces that start with ``beginning``, except the namespaces in ``without``."""
         return _KeyCount(beginning, without)
 
 
@@ -208,21 +210,18 @@ def entry_path(namespace: str, key: str) -> str:
 
 
 class _Writer:
-    """Builds writes, and checks that a response starts with the expected namespace and key."""
+    """Implements `Writer`: builds writes, and checks that a response starts with the expected namespace and key."""
 
     method = "PUT"
     headers: Mapping[str, str] = _WRITE_HEADERS
 
-    def __init__(self, namespace: str, beginning: str) -> None:
-        self._path = entry_path(namespace, beginning)
-        self._head = _response_prefix(namespace, beginning)[:-2]
+    def __init__(self, namespace: str, key_prefix: str) -> None:
+        self._path = entry_path(namespace, key_prefix)
+        self._head = _response_prefix(namespace, key_prefix)[:-2]
 
     def __call__(self, rest: str, value: bytes) -> tuple[str, bytes, bytes]:
-        return (
-            self._path + rest,
-            b'{"value":"' + value + b'","type":"string"}',
-            self._head + rest.encode() + b'",',
-        )
+        """Return (path, body, expected start of the response) for the key prefix followed by ``rest``."""
+        return self._path + rest, b'{"value":"' + value + b'","type":"string"}', self._head + rest.encode() + b'",'
 
     def is_done(self, body: bytes | None, proof: bytes) -> bool:
         if body and body.startswith(proof) and body.endswith(b"}"):
@@ -232,22 +231,21 @@ class _Writer:
 
 
 class _Read:
-    """Reads one key. `is_in` checks a response by its expected first bytes (0.2 µs), and parses it only if they
-    differ."""
+    """Implements `Read`. `is_in` validates a response by its first bytes (0.2 µs), and parses only on a mismatch."""
 
     __slots__ = ("_closing_quote_offset", "_expected_prefix", "_expected_value", "_key", "_namespace", "request")
 
-    def __init__(self, namespace: str, key: str, known: KnownValue | None, compared: int) -> None:
+    def __init__(self, namespace: str, key: str, expected_value: KnownValue | None, compared_chars: int) -> None:
         self.request = Request("GET", entry_path(namespace, key), None, _NO_HEADERS)
         self._namespace = namespace
         self._key = key
-        self._expected_value = known
+        self._expected_value = expected_value
         self._expected_prefix = _response_prefix(namespace, key)
         self._closing_quote_offset = 0
-        if known is not None:
+        if expected_value is not None:
             self._expected_prefix += b'"value":"'
-            self._closing_quote_offset = len(self._expected_prefix) + known.size
-            self._expected_prefix += known.first(min(known.size, compared)).encode()
+            self._closing_quote_offset = len(self._expected_prefix) + expected_value.size
+            self._expected_prefix += expected_value.first(min(expected_value.size, compared_chars)).encode()
 
     def is_in(self, body: bytes | None) -> bool:
         if body and body.endswith(b"}"):
@@ -272,9 +270,9 @@ class _Read:
 
 
 class _JsonListing(Generic[_T]):
-    def __init__(self, path: str, make: Callable[[Any], _T]) -> None:
+    def __init__(self, path: str, convert_item: Callable[[Any], _T]) -> None:
         self.request: Request | None = Request("GET", path)
-        self._convert_item = make
+        self._convert_item = convert_item
         self._parser = ListParser()
 
     def feed(self, data: bytes) -> Iterator[_T]:
@@ -293,11 +291,11 @@ class _KeyCount:
     _OVERLAP_BYTES = 64
     """Bytes carried over between chunks: more than any match, so that a match across two chunks is found."""
 
-    def __init__(self, beginning: str, without: Sequence[str]) -> None:
+    def __init__(self, namespace_prefix: str, excluded_namespaces: Sequence[str]) -> None:
         self.request: Request | None = Request("GET", "/api/v1/configs")
         # In JSON, a quote inside a string is escaped, so these bytes occur only where an entry names its namespace.
-        exclusion = f'(?!(?:{"|".join(map(re.escape, without))})")' if without else ""
-        self._entry_pattern = re.compile(rf'"ns"\s*:\s*"{exclusion}{re.escape(beginning)}'.encode())
+        exclusion = f'(?!(?:{"|".join(map(re.escape, excluded_namespaces))})")' if excluded_namespaces else ""
+        self._entry_pattern = re.compile(rf'"ns"\s*:\s*"{exclusion}{re.escape(namespace_prefix)}'.encode())
         self._overlap = b""
         self._list_started = False
 

@@ -1,4 +1,4 @@
-"""The names of the metrics of Confman's nodes (DotNext's meters) in Prometheus' text format."""
+"""The Prometheus metric names of Confman's nodes (DotNext's meters), and the labels and label values that they use."""
 
 from __future__ import annotations
 
@@ -21,6 +21,7 @@ RESPONSES: Final = "response_time_milliseconds"
 PEER: Final = "dotnext_raft_client_address"
 MESSAGE: Final = "dotnext_raft_client_message"
 APPEND: Final = "AppendEntries"
+"""Like `PRE_VOTE`, a value of the label `MESSAGE`: the type of a Raft message."""
 PRE_VOTE: Final = "PreVote"
 
 BUCKETS_MS: Final = (0, 5, 10, 25, 50, 75, 100, 250, 500, 750, 1000, 2500, 5000, 7500, 10000)

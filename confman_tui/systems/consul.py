@@ -1,5 +1,5 @@
 """Consul 1.7 and newer: its key-value store. Values are sent raw and come back as base64 in JSON. Errors are plain
-text, mostly with status 500, so the text tells their meaning. A missing key or list is an empty 404."""
+text, mostly with status 500, so they are classified by their text. A missing key or list is an empty 404."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ _NO_HEADERS: Final[dict[str, str]] = {}
 _CONSISTENT: Final = "consistent"
 _QUERY_BY_CONSISTENCY: Final = {"": "?consistent", _CONSISTENT: "?consistent", "default": "", "stale": "?stale"}
 _VALUE_FIELD: Final = b'"Value":"'
-_TRUE: Final = b"true"
+_SUCCESS_BODY: Final = b"true"
 _LEADER_REQUEST: Final = Request("GET", "/v1/status/leader")
 _SERVERS_REQUEST: Final = Request("GET", "/v1/operator/raft/configuration?stale")
 _SERVER_ID: Final = re.compile(r" ID:(\S+)")
@@ -53,8 +53,7 @@ _AGENT_RETRIES: Final = 4
 _REFRESH_EVERY_POLLS: Final = 40
 """Term and voting status are re-read after this many polls without a change."""
 _EARLY_REFRESH_POLLS: Final = (1, 3, 7, 15)
-"""The term and voting status are also re-read at these poll counts, since a restarted server learns late that it has
-lost its vote."""
+"""Term and voting status are also re-read at these polls: a restarted server learns late that it lost its vote."""
 
 _OUTCOME_BY_STATUS: Final = {
     200: Outcome(Meaning.DONE, False),
@@ -85,7 +84,7 @@ _ERROR_MEANINGS: Final = (
 
 
 class Consul:
-    """The `System` for Consul. A namespace is the key prefix ``namespace/``."""
+    """The `System` for Consul; `System` documents the methods. A namespace is the key prefix ``namespace/``."""
 
     facts = Facts(
         name="consul",
@@ -136,10 +135,7 @@ class Consul:
             "heartbeats": (Series("consul_raft_replication_heartbeat"),),
             "appends": (Series("consul_raft_replication_appendEntries_rpc"),),
             "applies": (Series("consul_raft_fsm_apply"),),
-            "flushes": (
-                Series("consul_raft_leader_dispatchLog"),
-                Series("consul_raft_rpc_appendEntries_storeLogs"),
-            ),
+            "flushes": (Series("consul_raft_leader_dispatchLog"), Series("consul_raft_rpc_appendEntries_storeLogs")),
         },
         health=consul_health.SERIES,
     )
@@ -236,16 +232,8 @@ class Consul:
         return _Writer(namespace, beginning)
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
-        sets = [
-            {
-                "KV": {
-                    "Verb": "set",
-                    "Key": f"{one.namespace}/{one.key}",
-                    "Value": b64encode(one.value.encode()).decode(),
-                }
-            }
-            for one in entries
-        ]
+        values = [(f"{one.namespace}/{one.key}", b64encode(one.value.encode()).decode()) for one in entries]
+        sets = [{"KV": {"Verb": "set", "Key": key, "Value": value}} for key, value in values]
         return Request("PUT", "/v1/txn", json.dumps(sets).encode())
 
     def read(
@@ -257,7 +245,9 @@ class Consul:
         """Return None: a namespace is only a key prefix."""
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
-        return Request("DELETE", _path(f"{namespace}/") + "?recurse" if key is None else _path(f"{namespace}/{key}"))
+        return Request(
+            "DELETE", _kv_path(f"{namespace}/") + "?recurse" if key is None else _kv_path(f"{namespace}/{key}")
+        )
 
     def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
         """Build a compare-and-swap as a transaction, which returns the new index, unlike ``?cas=``."""
@@ -270,15 +260,13 @@ class Consul:
         return Request("PUT", "/v1/txn", json.dumps([{"KV": swap}]).encode())
 
     def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
-        """Build a write that tests the size limit and changes nothing. A transaction's limit includes base64
-        overhead."""
+        """Build a write that tests the size limit and is never applied. With ``cas``, base64 overhead counts too."""
         if cas:
             return self.swap(namespace, key, FUTURE_REVISION, value)
-        return Request("PUT", f"{_path(f'{namespace}/{key}')}?cas={FUTURE_REVISION}", value.encode())
+        return Request("PUT", f"{_kv_path(f'{namespace}/{key}')}?cas={FUTURE_REVISION}", value.encode())
 
     def swap_result(self, body: bytes) -> Swap:
-        """Parse a compare-and-swap response from its body, since status 409 can mean a conflict or a missing
-        permission."""
+        """Parse a compare-and-swap response by its body, as status 409 means a conflict or a missing permission."""
         agent = json.loads(body)
         if agent["Errors"] and agent["Errors"][0]["What"].endswith("index is stale"):
             return Swap(False, None)
@@ -289,7 +277,7 @@ class Consul:
         return Versioned(int(entry["ModifyIndex"]), text_of(entry["Value"] or ""))
 
     def is_deleted(self, body: bytes) -> bool:
-        return body.strip() == _TRUE
+        return body.strip() == _SUCCESS_BODY
 
     def entries(self, namespace: str, *, values: bool = True, consistency: str = _CONSISTENT) -> Listing[Entry]:
         before = f"{namespace}/"
@@ -309,6 +297,7 @@ class Consul:
         return self.read(namespace, key, consistency="stale")
 
     def progress(self, body: bytes) -> Vitals:
+        """Parse the server's commit and applied index from the response to `progress_request`."""
         return consul_health.vitals_of("", json.loads(body)["Stats"].get("raft", {}))
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
@@ -317,12 +306,13 @@ class Consul:
         return _PrefixListing(beginning, "keys&separator=/", names.get)
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
+        """Count the keys in the namespaces that start with ``beginning``, except the namespaces in ``without``."""
         left_out = tuple(f"{name}/" for name in without)
         return _PrefixListing(beginning, "keys", lambda key: int(not key.startswith(left_out)))
 
 
-def _connection_limit(agent: Mapping[str, Any]) -> int | None:
-    config = agent.get("DebugConfig")
+def _connection_limit(agent_self: Mapping[str, Any]) -> int | None:
+    config = agent_self.get("DebugConfig")
     limit = config.get("HTTPMaxConnsPerClient") if isinstance(config, dict) else None
     return max(0, limit) if isinstance(limit, int) else None
 
@@ -331,7 +321,7 @@ def _bracket_ipv6(address: str) -> str:
     return f"[{address}]" if ":" in address else address
 
 
-def _path(key: str) -> str:
+def _kv_path(key: str) -> str:
     return f"/v1/kv/{quote(key, safe='/')}"
 
 
@@ -381,7 +371,7 @@ class _StatusReader:
             self._known = replace(known, vitals=None)  # vitals must not be cached
         return known
 
-    def _client_agent_status(self, known: Status, code: int, body: bytes) -> Status | None:
+    def _client_agent_status(self, cached: Status, code: int, body: bytes) -> Status | None:
         """Return a client agent's status, retrying errors: the agent tries another server each time."""
         self.status_request = _LEADER_REQUEST
         if code != 200 and self._consecutive_errors < _AGENT_RETRIES:
@@ -389,36 +379,37 @@ class _StatusReader:
             return None
         self._consecutive_errors = 0
         leader = line(body.decode("utf-8", "replace")).strip('"') if code == 200 else ""
-        return replace(known, ready=bool(leader), leader=leader or None)
+        return replace(cached, ready=bool(leader), leader=leader or None)
 
 
 class _Writer:
     method = "PUT"
     headers: Mapping[str, str] = _NO_HEADERS
 
-    def __init__(self, namespace: str, beginning: str) -> None:
-        self._path = _path(f"{namespace}/{beginning}")
+    def __init__(self, namespace: str, key_prefix: str) -> None:
+        self._path = _kv_path(f"{namespace}/{key_prefix}")
 
     def __call__(self, rest: str, value: bytes) -> tuple[str, bytes, bytes]:
-        return self._path + rest, value, _TRUE
+        """Return (path, body, expected response body) for the key prefix followed by ``rest``."""
+        return self._path + rest, value, _SUCCESS_BODY
 
     def is_done(self, body: bytes | None, proof: bytes) -> bool:
         return body is not None and body.strip() == proof
 
 
 class _Read:
-    """Reads one key. `is_in` checks that a response has the expected key and value, by a byte search before parsing."""
+    """Implements `Read`. `is_in` checks a response for the expected key and value, by a byte search before parsing."""
 
     __slots__ = ("_base64_matcher", "_expected_key_field", "_expected_value", "_key", "request")
 
-    def __init__(self, key: str, known: KnownValue | None, compared: int, consistency: str) -> None:
-        self.request = Request("GET", _path(key) + _QUERY_BY_CONSISTENCY[consistency], None, _NO_HEADERS)
+    def __init__(self, key: str, expected_value: KnownValue | None, compared_chars: int, consistency: str) -> None:
+        self.request = Request("GET", _kv_path(key) + _QUERY_BY_CONSISTENCY[consistency], None, _NO_HEADERS)
         self._key = key
-        self._expected_value = known
+        self._expected_value = expected_value
         self._expected_key_field = (
             b'"Key":' + json.dumps(key, ensure_ascii=False).encode("utf-8", "surrogatepass") + b","
         )
-        self._base64_matcher = None if known is None else EncodedValue(known, compared)
+        self._base64_matcher = None if expected_value is None else EncodedValue(expected_value, compared_chars)
 
     def is_in(self, body: bytes | None) -> bool:
         at = body.find(self._expected_key_field) if body and body.rstrip().endswith(b"]") else -1
@@ -445,13 +436,13 @@ class _Read:
 
 
 class _PrefixListing(Generic[_T]):
-    """Lists all keys with a prefix in one request, skipping the items for which ``make`` returns None."""
+    """Lists all keys with a prefix in one request, skipping the items for which ``convert_item`` returns None."""
 
     def __init__(
-        self, beginning: str, how: str, make: Callable[[Any], _T | None], consistency: str = _CONSISTENT
+        self, key_prefix: str, query: str, convert_item: Callable[[Any], _T | None], consistency: str = _CONSISTENT
     ) -> None:
-        self.request: Request | None = Request("GET", f"{_path(beginning)}?{how}&{consistency}")
-        self._convert_item = make
+        self.request: Request | None = Request("GET", f"{_kv_path(key_prefix)}?{query}&{consistency}")
+        self._convert_item = convert_item
         self._parser = ListParser()
 
     def feed(self, data: bytes) -> Iterator[_T]:

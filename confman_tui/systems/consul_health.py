@@ -24,6 +24,7 @@ LIMITS: Final = HealthLimits(
 
 
 def vitals_of(version: str, raft: Mapping[str, Any]) -> Vitals:
+    """Return a server's version, and its commit and applied index from the ``raft`` section of its statistics."""
     return Vitals(version, unsigned(raft.get("commit_index")), unsigned(raft.get("applied_index")))
 
 
@@ -34,7 +35,7 @@ def failed_servers(autopilot_health: bytes) -> tuple[str, ...]:
 
 
 def _servers_in_status(body: bytes) -> MemberList:
-    """Read the servers from ``/v1/agent/self``, named by address because it has no node names."""
+    """Parse the servers from ``/v1/agent/self``. They are named by address, as that response has no node names."""
     servers = _RAFT_SERVER_PATTERN.findall(json.loads(body)["Stats"]["raft"]["latest_configuration"])
     return MemberList(tuple(Member(line(id_), line(at), line(at), vote == "Voter") for vote, id_, at in servers))
 
@@ -49,3 +50,4 @@ SIGNS: Final = Signs(
     responds=Sign(Request("GET", "/v1/status/leader"), lambda code, body: code == 200 and body.startswith(b'"')),
     members_in_status=_servers_in_status,
 )
+"""Consul's read-only health checks."""

@@ -1,8 +1,6 @@
-"""etcd 3.4 and newer, through its JSON gateway. For gRPC, see `confman_tui.systems.etcd_messages`.
-
-Every request is a JSON POST; keys and values are base64, and 64-bit numbers are strings. Fields that are zero, false or
-empty are omitted. Builds differ in the spaces after commas, and in the HTTP status of the same error.
-"""
+"""etcd 3.4 and newer, through its JSON gateway (for gRPC, see `confman_tui.systems.etcd_messages`). Every request is a
+JSON POST; keys and values are base64, and 64-bit numbers are strings. Fields that are zero, false or empty are omitted.
+Builds differ in the spaces after commas, and in the HTTP status of the same error."""
 
 from __future__ import annotations
 
@@ -42,8 +40,8 @@ from confman_tui.systems.members import Member, MemberList
 
 _T = TypeVar("_T")
 
-_JSON: Final = {"Content-Type": "application/json"}
-_REQUIRE_LEADER_HEADERS: Final = {**_JSON, "Grpc-Metadata-Hasleader": "true"}
+_JSON_HEADERS: Final = {"Content-Type": "application/json"}
+_REQUIRE_LEADER_HEADERS: Final = {**_JSON_HEADERS, "Grpc-Metadata-Hasleader": "true"}
 """With these headers, a node without a leader fails a request at once instead of after 7 s. Serializable reads and
 status requests are sent without them."""
 _LINEARIZABLE: Final = "linearizable"
@@ -53,7 +51,9 @@ _PAGE_SIZE: Final = 500
 """The number of keys with values per page. It is small because a node builds each page in memory."""
 _KEYS_ONLY_PAGE_SIZE: Final = 10_000
 """The number of keys per page without values. It is large because a node scans the whole range for each page."""
-_STATUS_DENIED: Final = "permission denied; it needs a --user, and in some etcd versions one with the root role"
+_STATUS_PERMISSION_ADVICE: Final = (
+    "permission denied; it needs a --user, and in some etcd versions one with the root role"
+)
 _SIZE_ADVICE: Final = "use smaller values, or raise etcd's --max-request-bytes"
 _RESPONSE_START: Final = b'{"header":{'
 _ZERO_BYTE_BASE64: Final = "AA=="
@@ -61,7 +61,7 @@ _ZERO_BYTE_BASE64: Final = "AA=="
 _KVS_START: Final = re.compile(rb'"kvs"\s*:\s*(?=\[)')
 _VALUE_FIELD: Final = b'"value":"'
 
-_DONE: Final = Outcome(Meaning.DONE, False)
+_SUCCESS: Final = Outcome(Meaning.DONE, False)
 _ERROR_MEANINGS: Final = (
     ("no leader", Meaning.NO_LEADER, True),
     # only reads get this error
@@ -88,7 +88,7 @@ _BAD_REQUEST_CODES: Final = (3, 5, 11, 12)
 
 
 class Etcd:
-    """The `System` for etcd. A namespace is the key prefix ``namespace/``."""
+    """The `System` for etcd; `System` documents the methods. A namespace is the key prefix ``namespace/``."""
 
     facts = Facts(
         name="etcd",
@@ -123,8 +123,8 @@ class Etcd:
         },
         limits=etcd_health.LIMITS,
     )
-    status_request = Request("POST", "/v3/maintenance/status", b"{}", _JSON)
-    members_request = Request("POST", "/v3/cluster/member/list", b"{}", _JSON)
+    status_request = Request("POST", "/v3/maintenance/status", b"{}", _JSON_HEADERS)
+    members_request = Request("POST", "/v3/cluster/member/list", b"{}", _JSON_HEADERS)
     members_rejoin = False
     signs = etcd_health.SIGNS
     members_permission = "a --user"
@@ -146,7 +146,7 @@ class Etcd:
         response = _json_object_or_empty(body)
         outcome = self.outcome(code, body)
         if outcome.meaning in UNKNOWN_CLIENT:
-            reason = _STATUS_DENIED if "permission denied" in outcome.text else self.facts.explain(outcome)
+            reason = _STATUS_PERMISSION_ADVICE if "permission denied" in outcome.text else self.facts.explain(outcome)
             raise StatusError(f"refuses to tell its status: {reason}", foreign=False)
         header = response.get("header")
         if code != 200 or not isinstance(header, dict) or "member_id" not in header or "version" not in response:
@@ -194,10 +194,9 @@ class Etcd:
         return {**common, "Authorization": secret} if secret else common
 
     def login(self, account: Account) -> Request | None:
-        """Build a login request, which takes about 80 ms. Its token is valid on all nodes, but expires on each
-        separately."""
+        """Build a login request (about 80 ms). Its token is valid on all nodes, but expires on each separately."""
         body = json.dumps({"name": account.user, "password": account.password}).encode()
-        return Request("POST", "/v3/auth/authenticate", body, _JSON)
+        return Request("POST", "/v3/auth/authenticate", body, _JSON_HEADERS)
 
     def token(self, body: bytes) -> str:
         token = _json_object_or_empty(body).get("token")
@@ -208,7 +207,7 @@ class Etcd:
     def outcome(self, code: int, body: bytes | None) -> Outcome:
         """Classify a response by its message, since one status can mean "not applied" or "unknown"."""
         if code == 200:
-            return _DONE
+            return _SUCCESS
         response = _json_object_or_empty(body)
         text = _error_message(response)
         if not text and code == 400 and body:
@@ -253,16 +252,17 @@ class Etcd:
         return _request("/v3/kv/txn", transaction)
 
     def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
+        """Build a write that tests the value size limit and is never applied."""
         return self.swap(namespace, key, FUTURE_REVISION, value)
 
     def swap_result(self, body: bytes) -> Swap:
         response = json.loads(body)
         if response.get("succeeded") is True:
             return Swap(True, Versioned(int(response["header"]["revision"])))
-        return Swap(False, _versioned(response["responses"][0]["response_range"]))
+        return Swap(False, _parse_value_and_revision(response["responses"][0]["response_range"]))
 
     def versioned(self, body: bytes) -> Versioned:
-        return _versioned(json.loads(body))
+        return _parse_value_and_revision(json.loads(body))
 
     def is_deleted(self, body: bytes) -> bool:
         return isinstance(_json_object_or_empty(body).get("header"), dict)
@@ -277,6 +277,7 @@ class Etcd:
         )
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
+        """Count the keys in the namespaces that start with ``beginning``, except the namespaces in ``without``."""
         others = [f"{name}/" for name in without if name.startswith(beginning)]
         return _PrefixCounts((beginning, *others), lambda counts: [counts[0] - sum(counts[1:])])
 
@@ -285,15 +286,15 @@ def _base64(text: str) -> str:
     return b64encode(text.encode("utf-8", "surrogatepass")).decode()
 
 
-def _versioned(range_response: Mapping[str, Any]) -> Versioned:
+def _parse_value_and_revision(range_response: Mapping[str, Any]) -> Versioned:
     found = range_response.get("kvs")
     return Versioned(int(found[0]["mod_revision"]), text_of(found[0].get("value", ""))) if found else Versioned(0)
 
 
-def _prefix_range(beginning: str) -> dict[str, str]:
-    if not beginning:
+def _prefix_range(prefix: str) -> dict[str, str]:
+    if not prefix:
         return {"key": _ZERO_BYTE_BASE64, "range_end": _ZERO_BYTE_BASE64}
-    return {"key": _base64(beginning), "range_end": _base64(beginning[:-1] + chr(ord(beginning[-1]) + 1))}
+    return {"key": _base64(prefix), "range_end": _base64(prefix[:-1] + chr(ord(prefix[-1]) + 1))}
 
 
 def _request(path: str, body: Mapping[str, object]) -> Request:
@@ -304,14 +305,15 @@ class _Writer:
     method = "POST"
     headers: Mapping[str, str] = _REQUIRE_LEADER_HEADERS
 
-    def __init__(self, namespace: str, beginning: str) -> None:
-        key = f"{namespace}/{beginning}".encode("utf-8", "surrogatepass")
+    def __init__(self, namespace: str, key_prefix: str) -> None:
+        key = f"{namespace}/{key_prefix}".encode("utf-8", "surrogatepass")
         # Base64 turns three bytes into four characters, so that the first ones can be encoded once.
         whole = len(key) - len(key) % 3
         self._body_prefix = b'{"key":"' + b64encode(key[:whole])
         self._unencoded_key_prefix = key[whole:]
 
     def __call__(self, rest: str, value: bytes) -> tuple[str, bytes, bytes]:
+        """Return (path, body, expected start of the response) for the key prefix followed by ``rest``."""
         key = b2a_base64(self._unencoded_key_prefix + rest.encode(), newline=False)
         return "/v3/kv/put", self._body_prefix + key + b'","value":"' + value + b'"}', _RESPONSE_START
 
@@ -323,17 +325,19 @@ class _Writer:
 
 
 class _Read:
-    """Reads one key. `is_in` checks that a response has the expected key and value, by a byte search before parsing."""
+    """Implements `Read`. `is_in` checks a response for the expected key and value, by a byte search before parsing."""
 
     __slots__ = ("_base64_matcher", "_expected_key_field", "_expected_value", "_key", "request")
 
-    def __init__(self, namespace: str, key: str, known: KnownValue | None, compared: int, serializable: bool) -> None:
+    def __init__(
+        self, namespace: str, key: str, expected_value: KnownValue | None, compared_chars: int, serializable: bool
+    ) -> None:
         self._key = _base64(f"{namespace}/{key}").encode()
         body = b'{"key":"' + self._key + (b'","serializable":true}' if serializable else b'"}')
-        self.request = Request("POST", "/v3/kv/range", body, _JSON if serializable else _REQUIRE_LEADER_HEADERS)
-        self._expected_value = known
+        self.request = Request("POST", "/v3/kv/range", body, _JSON_HEADERS if serializable else _REQUIRE_LEADER_HEADERS)
+        self._expected_value = expected_value
         self._expected_key_field = b'"kvs":[{"key":"' + self._key + b'"'
-        self._base64_matcher = None if known is None else EncodedValue(known, compared)
+        self._base64_matcher = None if expected_value is None else EncodedValue(expected_value, compared_chars)
 
     def is_in(self, body: bytes | None) -> bool:
         at = body.find(self._expected_key_field) if body and body.endswith(b"}") else -1
@@ -364,12 +368,12 @@ class _Read:
 
 
 class _PagedEntries:
-    def __init__(self, namespace: str, values: bool) -> None:
+    def __init__(self, namespace: str, with_values: bool) -> None:
         self._namespace = namespace
         self._query = {
             **_prefix_range(f"{namespace}/"),
-            "limit": _PAGE_SIZE if values else _KEYS_ONLY_PAGE_SIZE,
-            "keys_only": not values,
+            "limit": _PAGE_SIZE if with_values else _KEYS_ONLY_PAGE_SIZE,
+            "keys_only": not with_values,
         }
         self.request: Request | None = None
         self._start_page()
@@ -413,12 +417,12 @@ class _PagedEntries:
 
 
 class _PrefixCounts(Generic[_T]):
-    """Counts the keys under several prefixes in one transaction, and passes the counts to ``make``."""
+    """Counts the keys under several prefixes in one transaction, and passes the counts to ``convert_counts``."""
 
-    def __init__(self, beginnings: Sequence[str], make: Callable[[Sequence[int]], Sequence[_T]]) -> None:
-        self._prefix_count = len(beginnings)
-        self._convert_counts = make
-        body = {"success": [{"request_range": {**_prefix_range(one), "count_only": True}} for one in beginnings]}
+    def __init__(self, prefixes: Sequence[str], convert_counts: Callable[[Sequence[int]], Sequence[_T]]) -> None:
+        self._prefix_count = len(prefixes)
+        self._convert_counts = convert_counts
+        body = {"success": [{"request_range": {**_prefix_range(one), "count_only": True}} for one in prefixes]}
         self.request: Request | None = _request("/v3/kv/txn", body)
         self._body = b""
 

@@ -1,4 +1,4 @@
-"""etcd's health data, and the limits from its FAQ and its alerting rules (contrib/mixin)."""
+"""Parses etcd's health data, and defines its health checks and the limits from its FAQ and alerts (contrib/mixin)."""
 
 from __future__ import annotations
 
@@ -27,14 +27,16 @@ LIMITS: Final = HealthLimits(
     },
 )
 
-_ALARM: Final = re.compile(r"(?:memberID:\s*(\d{1,20})\s+)?alarm:\s*([A-Z_]{1,20})")
+_ALARM_PATTERN: Final = re.compile(r"(?:memberID:\s*(\d{1,20})\s+)?alarm:\s*([A-Z_]{1,20})")
 _MAX_ERRORS: Final = 64
 
 
 def vitals_of(status: Mapping[str, Any]) -> Vitals:
-    """Read a status response, whose ``errors`` list all members' alarms without appending to the Raft log."""
+    """Parse the health data in a status response. Its ``errors`` list all members' alarms, with no Raft log write."""
     errors = status.get("errors")
-    matches = [_ALARM.search(line(text, 100)) for text in errors[:_MAX_ERRORS]] if isinstance(errors, list) else []
+    matches = (
+        [_ALARM_PATTERN.search(line(text, 100)) for text in errors[:_MAX_ERRORS]] if isinstance(errors, list) else []
+    )
     return Vitals(
         version=line(status.get("version")),
         commit_index=unsigned(status.get("raftIndex")),
@@ -55,24 +57,25 @@ def _quorum_read_succeeded(code: int, body: bytes) -> bool | None:
     return False if code >= 500 and b"leader changed" not in body else None
 
 
-def _healthy(code: int, body: bytes) -> bool | None:
+def _health_endpoint_passed(code: int, body: bytes) -> bool | None:
     return code == 200 if b'"health"' in body and b"ALARM" not in body else None
 
 
-def _parse_hashkv(body: bytes) -> tuple[int, int]:
+def _parse_compact_revision_and_hash(body: bytes) -> tuple[int, int]:
     response = dict(json.loads(body))
     return int(response.get("compact_revision", 0)), int(response["hash"])
 
 
-_JSON: Final = {"Content-Type": "application/json"}
+_JSON_HEADERS: Final = {"Content-Type": "application/json"}
 _COUNT_UNUSED_KEY: Final = b'{"key":"YmVuY2gtaGVhbHRoLWNoZWNr","count_only":true}'
 """The body of a request that counts the unused key ``bench-health-check``."""
 SIGNS: Final = Signs(
-    serves=Sign(Request("POST", "/v3/kv/range", _COUNT_UNUSED_KEY, _JSON), _quorum_read_succeeded),
-    serves_without_status=Sign(Request("GET", "/health"), _healthy),
+    serves=Sign(Request("POST", "/v3/kv/range", _COUNT_UNUSED_KEY, _JSON_HEADERS), _quorum_read_succeeded),
+    serves_without_status=Sign(Request("GET", "/health"), _health_endpoint_passed),
     responds=Sign(Request("GET", "/version"), lambda code, body: code == 200 and b'"etcdserver"' in body),
     data_hash=DataHash(
-        lambda revision: Request("POST", "/v3/maintenance/hashkv", b'{"revision":"%d"}' % revision, _JSON),
-        _parse_hashkv,
+        lambda revision: Request("POST", "/v3/maintenance/hashkv", b'{"revision":"%d"}' % revision, _JSON_HEADERS),
+        _parse_compact_revision_and_hash,
     ),
 )
+"""etcd's read-only health checks."""

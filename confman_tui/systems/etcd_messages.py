@@ -1,8 +1,6 @@
-"""The part of etcd's gRPC API that this program uses, by the paths and field names of the JSON gateway.
-
-Requests are written once, for the gateway; `confman_tui.clients.grpc` translates them by these tables. A new call needs
-a row in `METHODS`, and its messages. Numbers and types are those of etcd's ``rpc.proto`` and ``kv.proto``.
-"""
+"""The part of etcd's gRPC API that this program uses, by the paths and field names of the JSON gateway. Requests are
+built for the gateway, and `confman_tui.clients.grpc` translates them by these tables. A new call needs a row in
+`METHODS`, and its messages. Field numbers and types are those of etcd's ``rpc.proto`` and ``kv.proto``."""
 
 from __future__ import annotations
 
@@ -98,4 +96,4 @@ MESSAGES: Final = {
     "LoginRequest": "1 name string, 2 password string",
     "LoginResponse": "1 header Header, 2 token string",
 }
-"""Number, name and type of each field; ``[]`` marks a repeated one. A message comes after those that it contains."""
+"""The number, name and type of each message's fields (``[]``: repeated). Nested messages are listed first."""

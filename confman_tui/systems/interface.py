@@ -17,15 +17,16 @@ HTTP, GRPC = "http", "grpc"
 """The protocols. Requests are always written as HTTP; `confman_tui.clients.grpc` translates those of etcd."""
 
 BATCH_ENTRIES, BATCH_BYTES = 64, 256 * 1024
-"""The most entries and bytes per batch that every system with transactions accepts."""
+"""The max keys and bytes per batch that every system with transactions accepts."""
 
 
 class Meaning(StrEnum):
-    """What a response means."""
+    """The classification of a node's response, independent of the system."""
 
     DONE = "done"
     """Success, provided that the body confirms it (`Read.is_in`, `Writer.is_done`)."""
     MISSING = "missing"
+    """The key or namespace does not exist."""
     CONFLICT = "conflict"
     """A compare-and-swap found another revision."""
     ELSEWHERE = "elsewhere"
@@ -46,7 +47,7 @@ class Meaning(StrEnum):
 
 
 UNKNOWN_CLIENT = (Meaning.LOGIN, Meaning.FORBIDDEN)
-"""How a server refuses a request without credentials. With a client certificate, the refusal is FORBIDDEN."""
+"""The possible meanings of a refused request without credentials (FORBIDDEN if it has a client certificate)."""
 
 
 class Outcome(NamedTuple):
@@ -58,12 +59,12 @@ class Outcome(NamedTuple):
 
 
 class Request(NamedTuple):
+    """An HTTP request. ``path`` is already URL-escaped; ``headers`` are sent in addition to `System.headers`."""
+
     method: str
     path: str
-    """The URL path, with special characters escaped."""
     body: bytes | None = None
     headers: Mapping[str, str] = {}
-    """Headers in addition to those of `System.headers`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,12 +83,11 @@ class Entry:
 
 @dataclass(frozen=True, slots=True)
 class Account:
-    """The credentials of a user who logs in to get a token (`System.login`)."""
+    """The credentials of a user who logs in (`System.login`), and the token of an earlier login, if any."""
 
     user: str
     password: str = field(repr=False)
     token: str = field(default="", repr=False)
-    """The token of an earlier login, if any."""
 
     @classmethod
     def of(cls, user: str | None, password: str | None) -> Account | None:
@@ -111,6 +111,7 @@ class Status:
     """A node's Raft status, as the node reports it."""
 
     leads: bool
+    """Whether this node is the leader."""
     ready: bool
     """Whether the node knows a leader. Writes may still fail."""
     term: int | None
@@ -122,11 +123,11 @@ class Status:
     identity: tuple[str, ...] = field(default=(), compare=False)
     """The cluster's ID or, without one, its members' IDs: nodes of one cluster share at least one. Empty: unknown."""
     learner: bool = False
-    """Whether it replicates the log but refuses clients' requests."""
+    """Whether the node replicates the log but refuses clients' requests."""
     proxy: bool = False
-    """Whether it only forwards requests to the members. It then knows no term."""
+    """Whether the node only forwards requests to the members, and so knows no term."""
     connection_limit: int | None = field(default=None, compare=False)
-    """The most connections that the node accepts from one address; 0 for no limit, None if it is not reported."""
+    """The max connections that the node accepts from one address; 0 for no limit, None if it is not reported."""
     vitals: Vitals | None = field(default=None, compare=False)
     """Health data such as log indexes and database size; None if the system has none or this status is cached."""
     detail: str = ""
@@ -134,7 +135,7 @@ class Status:
 
 
 class StatusError(ValueError):
-    """A response is not a valid status. The message continues a sentence that begins with the node's name."""
+    """A response is not a valid status. The message is worded to follow the node's name."""
 
     def __init__(self, text: str, *, foreign: bool) -> None:
         super().__init__(text)
@@ -159,20 +160,20 @@ class Read(Protocol):
         """The request. All reads of one consistency share the same method and headers objects."""
 
     def is_in(self, body: bytes | None) -> bool:
-        """Return whether the body of a 200 holds this key, with its known value if one was given."""
+        """Return whether the body of a 200 response contains this key, with the expected value if one was given."""
 
     def value(self, body: bytes) -> str | None:
         """Return the value in the body of a 200; None if the key is missing. Raise ValueError for any other body."""
 
 
 class Listing(Protocol[T_co]):
-    """Parses a list of any length incrementally, over as many requests as it takes."""
+    """Fetches a list of any length (keys, namespaces or counts) page by page, parsing each response incrementally."""
 
     request: Request | None
     """The next request; None: the list is complete."""
 
     def feed(self, data: bytes) -> Iterable[T_co]:
-        """Return the items that these bytes of a 200 complete. Raises ValueError, KeyError or TypeError."""
+        """Parse a chunk of a 200's body, and return the completed items. Raises ValueError, KeyError or TypeError."""
 
     def end(self) -> Iterable[T_co]:
         """Return this response's remaining items and set the next request. Raises like `feed`, also if truncated."""
@@ -206,7 +207,7 @@ class Facts:
     any_node_writes: bool
     """Whether followers forward writes; otherwise they redirect to the leader."""
     request_timeout_s: float
-    """The load's default request timeout, longer than nodes take to give up a write."""
+    """The load's default request timeout, which is longer than the nodes' own timeout for a write."""
     takes_key: bool
     """Whether requests carry an API key or a long-lived token, rather than a login's token."""
     consistencies: tuple[str, ...]
@@ -214,15 +215,16 @@ class Facts:
     has_namespaces: bool
     """If False, namespaces are only key prefixes and need not be created."""
     ignores_case: bool
+    """Whether the system treats names that differ only in case as the same."""
     longest_election_timeout_s: float
-    """The upper bound with the system's default configuration."""
+    """The max election timeout in the system's default configuration."""
     remarks: Mapping[int, str] = field(default_factory=dict)
     """Caveats on a run's results, by the minimum size of written values in bytes; 0: for every run."""
     compresses: bool = False
     """Whether the system compresses values, so that `largest_value` applies to the compressed size."""
     stale_reads: Mapping[str, str] = field(default_factory=dict, kw_only=True)
-    """Maps each read consistency to the reason why its reads may be stale, or to an empty string if they are
-    linearizable. The key is empty if there is no choice. The guarantee of a missing consistency is unknown."""
+    """Why reads may be stale, by read consistency (the empty string if there is no choice). An empty reason means
+    linearizable; for a consistency that is not listed, the guarantee is unknown."""
     after_cleaning: str = ""
     """Text that says what remains in the cluster after all keys were deleted."""
     advice: Mapping[Meaning, str] = field(default_factory=dict)
@@ -234,7 +236,7 @@ class Facts:
     connection_limit_setting: str = ""
     """The name of the server setting that changes `connection_limit`."""
     protocols: Mapping[str, str] = field(default_factory=dict)
-    """What each protocol is called in results, where there is a choice."""
+    """The display name of each protocol in results; empty if the system has only one."""
 
     def remarks_on(self, written_bytes: int, protocol: str) -> tuple[str, ...]:
         """Return the notes to show with the results of a run that wrote values of this size over this protocol."""
@@ -266,15 +268,14 @@ class Series(NamedTuple):
     ms: float = 1.0
     """Milliseconds per unit, for durations."""
     largest: bool = False
-    """Whether to take the maximum of its lines instead of their sum."""
+    """Whether to take the maximum of the matching lines instead of their sum."""
 
 
 @dataclass(frozen=True, slots=True)
 class Metrics:
-    """Where a node serves its Prometheus metrics, and which series to read."""
+    """The URL path of a node's Prometheus metrics (empty if the system has none), and which series to read."""
 
     path: str
-    """The URL path of the metrics; empty if the system has none."""
     series: Mapping[str, Sequence[Series]]
     """The series to sum for each field of `confman_tui.clients.metrics.totals.NodeTotals`."""
     space: tuple[Series, Series] | None = None
@@ -344,8 +345,7 @@ class System(Protocol):
         """List all namespaces; on a system without namespaces, those of ``among`` that have keys."""
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
-        """Count the keys in namespaces that start with ``beginning`` and are not in ``without``, as numbers to be
-        summed."""
+        """List partial counts of the keys in namespaces that start with ``beginning`` and are not in ``without``."""
 
 
 def described(code: int, body: bytes) -> str:

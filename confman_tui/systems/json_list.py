@@ -8,8 +8,7 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 ITEM_CHARACTERS: Final = 1024 * 1024
-"""The most characters in one item. Listed values are under 64 KB, and JSON escaping makes them at most 6 times
-longer."""
+"""The max length of one item. Listed values are under 64 KB, and JSON escaping makes them at most 6 times longer."""
 _WHITESPACE = " \t\r\n"
 _NUMBER_CHARS = "0123456789.eE+-"
 """Characters that may continue a number: ``0.`` would be parsed as 0, but may become 0.5 with the next bytes."""

@@ -1,4 +1,4 @@
-"""The optional ability of a system to list its members."""
+"""The optional interfaces of a system that lists its members or reports failed ones."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class Member:
     name: str
     """The configured name; the ID of an etcd member that has never started."""
     raft_id: str
-    """How status responses refer to it (`Status.member`, `Status.leader`)."""
+    """The ID by which status responses refer to the member (`Status.member`, `Status.leader`)."""
     voter: bool = True
     client_urls: tuple[str, ...] = ()
     """The advertised URLs. Never send requests there: use `endpoint`."""
@@ -29,24 +29,23 @@ class Member:
 
     @property
     def address(self) -> str:
-        """Its advertised ``host:port``, for messages; empty if it has none yet."""
+        """The member's advertised ``host:port``, for messages; empty if it has none yet."""
         if self.client_urls:
             return self.client_urls[0].split("://")[-1]
         return self.raft_id if ":" in self.raft_id else ""
 
     @property
     def label(self) -> str:
-        """Its endpoint or, without one, ``name@host:port``, which is deliberately not a URL that could be requested."""
+        """The member's endpoint or, without one, ``name@host:port``, which is deliberately not a usable URL."""
         return self.endpoint or (f"{self.name}@{self.address}" if self.address not in ("", self.name) else self.name)
 
 
 @dataclass(frozen=True, slots=True)
 class MemberList:
-    """The members according to one node."""
+    """The cluster's members according to one node, and the cluster's ID (empty if the system has none)."""
 
     members: tuple[Member, ...]
     cluster_id: str = ""
-    """The cluster's ID; empty if the system has none."""
 
     @property
     def identity(self) -> tuple[str, ...]:
@@ -61,7 +60,7 @@ class ListsMembers(Protocol):
     members_request: Request
     """The request for the member list. A node serves it from its own state, so it works without a leader."""
     members_rejoin: bool
-    """Whether a removed member comes back by itself when its process does."""
+    """Whether a removed member rejoins the cluster automatically when its process restarts."""
     members_permission: str
     """The permission that `members_request` needs, as text for the error message if it is denied."""
 

@@ -44,7 +44,7 @@ _OUTCOMES: Final = {
     public.Outcome.REJECTED: Outcome(Meaning.REJECTED, True),
     public.Outcome.UNAVAILABLE: Outcome(Meaning.NOT_REPLICATED, False),
 }
-_JSON: Final = {"Content-Type": "application/json"}
+_JSON_HEADERS: Final = {"Content-Type": "application/json"}
 _NO_HEADERS: Final[dict[str, str]] = {}
 _SAMPLE_KEY: Final = "bench-probe", "key-none"
 _METRIC_NAMES: Final = (
@@ -77,7 +77,7 @@ def request_of(request: object) -> Request:
         raise TypeError(f"expected a Request whose path begins with /, got {request!r}")
     body, headers = request.body, request.headers or _NO_HEADERS  # shared objects are encoded only once
     if request.json is not None:
-        body, headers = json.dumps(request.json), {**_JSON, **headers} if headers else _JSON
+        body, headers = json.dumps(request.json), {**_JSON_HEADERS, **headers} if headers else _JSON_HEADERS
     path = quote(request.path, safe="/?&=%:@!$'()*+,;")
     return Request(request.method.upper(), path, body.encode() if isinstance(body, str) else body, headers)
 
@@ -111,7 +111,7 @@ def _validate_plugin(plugin: public.Plugin) -> None:
 
 
 class PluginSystem:
-    """Adapts a plug-in to `System`. A namespace is the key prefix ``namespace/``."""
+    """Adapts a plug-in to `System`, which documents the methods. A namespace is the key prefix ``namespace/``."""
 
     members_rejoin = True
     members_permission = "a token that may list the members"
@@ -163,8 +163,7 @@ class PluginSystem:
         return _StatusReader(self)
 
     def status(self, code: int, body: bytes) -> Status:
-        """Parse one status response. If the plug-in needs more requests, return a placeholder status without a
-        leader."""
+        """Parse one status response. If the plug-in needs more requests, return a placeholder without a leader."""
         return _StatusReader(self).status(code, body) or Status(False, False, None, None)
 
     def headers(self, secret: str) -> dict[str, str]:
@@ -214,7 +213,7 @@ class PluginSystem:
         return request_of(self.plugin.swap(f"{namespace}/{key}", revision, value))
 
     def swap_result(self, body: bytes) -> Swap:
-        """Parse a successful swap; a conflict is known by its `Meaning`."""
+        """Parse a successful compare-and-swap; `outcome` detects conflicts."""
         revision = self.plugin.revision(public.Response(200, body))
         return Swap(True, None if revision is None else Versioned(int(revision)))
 
@@ -240,9 +239,9 @@ class _StatusReader:
 
     def _restart(self) -> None:
         self._status_generator, self._requests_sent = self._system.plugin.status(), 0
-        self._send_next(next(self._status_generator))
+        self._set_next_request(next(self._status_generator))
 
-    def _send_next(self, request: public.Request) -> None:
+    def _set_next_request(self, request: public.Request) -> None:
         self._requests_sent += 1
         if self._requests_sent > _MAX_STATUS_REQUESTS:
             raise public.PluginError(f"the plug-in's status takes more than {_MAX_STATUS_REQUESTS} requests")
@@ -257,9 +256,9 @@ class _StatusReader:
             self._cache[self.status_request[1:3]] = response
         try:
             try:
-                self._send_next(self._status_generator.send(response))
+                self._set_next_request(self._status_generator.send(response))
                 while (cached := self._cache.get(self.status_request[1:3])) is not None:
-                    self._send_next(self._status_generator.send(cached))
+                    self._set_next_request(self._status_generator.send(cached))
             except StopIteration as end:
                 self._restart()
                 return _convert_status(end.value)
@@ -273,8 +272,8 @@ class _StatusReader:
 
 
 def member_list(found: Sequence[public.Member], endpoints: int) -> MemberList | None:
-    """Convert a plug-in's members. Without IDs, return None if all are voters and match the endpoints in number. Raise
-    ClusterError for any other list without IDs, and for an implausible list."""
+    """Convert a plug-in's members; ``endpoints`` is the number of configured nodes. Return None if the members have no
+    IDs but are that many voters. Raise ClusterError for any other list without IDs, or an implausible list."""
     if not 0 < (voters := sum(one.voter for one in found)) <= len(found) <= MAX_MEMBERS:
         raise ClusterError(f"the cluster lists no voter, or more than {MAX_MEMBERS} members")
     if any(one.id is None for one in found):
@@ -312,7 +311,7 @@ def _convert_status(reported: public.NodeStatus) -> Status:
 
 
 class _Writer:
-    """Builds a plug-in's write requests. ``method`` and ``headers`` are those of the most recently built request."""
+    """Implements `Writer` for a plug-in. ``method`` and ``headers`` are those of the most recently built request."""
 
     method = ""
     headers: Mapping[str, str] = _NO_HEADERS
@@ -322,6 +321,7 @@ class _Writer:
         self._prefix = prefix
 
     def __call__(self, rest: str, value: bytes) -> tuple[str, bytes, bytes]:
+        """Return (path, body, no expected response bytes) for the key prefix followed by ``rest``."""
         self.method, path, body, self.headers = request_of(self._put(self._prefix + rest, value.decode()))
         return path, body or b"", b""
 
@@ -331,15 +331,24 @@ class _Writer:
 
 class _Read:
     def __init__(
-        self, get: Callable[[str], public.Steps[str | None]], key: str, known: KnownValue | None, compared: int
+        self,
+        get: Callable[[str], public.Steps[str | None]],
+        key: str,
+        expected_value: KnownValue | None,
+        compared_chars: int,
     ) -> None:
         self.request = request_of(next(get(key)))
         self._get = get
         self._key = key
-        self._expected_size = known and known.size
-        self._expected_prefix = known.first(min(known.size, compared or known.size)) if known else ""
+        self._expected_size = expected_value and expected_value.size
+        self._expected_prefix = (
+            expected_value.first(min(expected_value.size, compared_chars or expected_value.size))
+            if expected_value
+            else ""
+        )
 
     def is_in(self, body: bytes | None) -> bool:
+        """Return whether the response contains the key, with the expected value if one was given."""
         try:
             value = self.value(body or b"")
         except ValueError:

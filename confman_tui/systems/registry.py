@@ -52,7 +52,7 @@ def from_plugin(name: str, kind: type[Plugin], options: Mapping[str, str]) -> Sy
 
 
 class Systems(Mapping[str, System]):
-    """Iterates over the built-in systems, and loads any other when it is indexed, which may raise UsageError."""
+    """The systems by reference. Iteration yields the built-in ones; indexing loads any other, or raises UsageError."""
 
     def __init__(self, *built_in: System) -> None:
         self._built_in = {system.facts.name: system for system in built_in}
@@ -84,7 +84,9 @@ class Systems(Mapping[str, System]):
                     found = self[source]
                     found = type(found.plugin) if isinstance(found, PluginSystem) else found  # type: ignore[assignment]
                 else:
-                    found = _only_system(_run_file(source) if is_file(reference) else installed()[source].load())
+                    found = _find_single_system(
+                        _import_plugin_file(source) if is_file(reference) else installed()[source].load()
+                    )
             if isinstance(found, type) and issubclass(found, Plugin):
                 return from_plugin(Path(source).name, found, options)
             if options:
@@ -96,14 +98,14 @@ class Systems(Mapping[str, System]):
             raise UsageError(f"--system {source}: {failure_text(error)}") from None
 
 
-def _run_file(path: str) -> ModuleType:
+def _import_plugin_file(path: str) -> ModuleType:
     module = sys.modules[f"system_plugin:{path}"] = ModuleType(f"system_plugin:{path}")
     module.__file__ = path
     exec(compile(Path(path).read_bytes(), path, "exec", dont_inherit=True), vars(module))
     return module
 
 
-def _only_system(found: Any) -> Any:
+def _find_single_system(found: Any) -> Any:
     """Return the given `Plugin` or `System`, or the only one that the given module defines."""
     candidates = [found]
     if isinstance(found, ModuleType):

@@ -1,4 +1,4 @@
-"""An optional ability of a `System`: reading one member's own copy of the data."""
+"""The optional interface of a `System` for reading one member's local copy of the data."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Optional read-only health checks ("signs") that show whether a member works."""
+"""Optional read-only health checks that show whether a member works. In this module, a "sign" is one such check."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ class Sign(NamedTuple):
     holds: Callable[[int, bytes], bool | None]
     """Takes the HTTP status and body, and returns whether the check passed; None if unclear. Never raises."""
     as_client: bool = False
-    """Whether it is sent with credentials and follows a redirect."""
+    """Whether the request is sent with credentials and follows a redirect, like a client's."""
 
 
 class DataHash(NamedTuple):
-    """How to get a hash of a member's data."""
+    """The request and parser for a hash of a member's data at one revision, used to compare members."""
 
     request: Callable[[int], Request]
-    """Builds the request for the hash at a revision."""
+    """Builds the request, given the revision."""
     parse: Callable[[bytes], tuple[int, int]]
     """Parses the body of a 200 response into (compacted revision, hash). Raises ValueError, KeyError or TypeError."""
 

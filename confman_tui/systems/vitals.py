@@ -1,4 +1,4 @@
-"""What a system reports about a member's health, and the limits that apply. All of it is optional."""
+"""The health data that a system reports about a member, and the limits for it. Every field is optional."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 @dataclass(frozen=True, slots=True)
 class Alarm:
-    """An active alarm, such as etcd's NOSPACE, with the ID of the member that raised it if known."""
+    """An active alarm, such as etcd's NOSPACE. ``raft_id`` is the member that raised it; empty if unknown."""
 
     name: str
     raft_id: str = ""
@@ -47,8 +47,7 @@ class HealthSeries:
 
 @dataclass(frozen=True, slots=True)
 class Limit:
-    """A value above ``warning`` is reported with the ``advice``; one above ``degraded`` marks the cluster as
-    degraded."""
+    """Thresholds: above ``warning``, the ``advice`` is shown; above ``degraded``, the cluster counts as degraded."""
 
     warning: float
     degraded: float
@@ -57,7 +56,7 @@ class Limit:
 
 @dataclass(frozen=True, slots=True)
 class HealthLimits:
-    """A system's documented limits. None: it documents none, so the value is shown but not checked."""
+    """A system's documented limits. A value whose limit is None is shown but not checked."""
 
     fsync_p99_ms: Limit | None = None
     lag_entries: Limit | None = None

@@ -1,1 +1,1 @@
-"""Uses Locust as a library: its import, its logs, its CSV files and its private names."""
+"""Adapts Locust for use as a library: importing it, capturing its logs, writing its CSV files, using its internals."""

@@ -1,8 +1,5 @@
-"""Writes Locust's four CSV files of one run with Locust's own writer, so that each is complete or absent.
-
-They are written under temporary names in the same folder and renamed when the run is over, so a full disk, a folder
-that vanishes or a kill leaves an earlier run's files as they were.
-"""
+"""Writes a run's four CSV files with Locust's own writer. They get temporary names and are renamed when the run is
+over, so that a full disk, a deleted folder or a kill leaves no partial files and does not damage an earlier run's."""
 
 from __future__ import annotations
 
@@ -22,7 +19,7 @@ SUFFIXES = ("_stats.csv", "_stats_history.csv", "_failures.csv", "_exceptions.cs
 
 
 class CsvFiles:
-    """The files of one run. None of its methods raises `OSError`; `error` says what went wrong."""
+    """The CSV files of one run. None of its methods raises `OSError`; `error` says what went wrong."""
 
     def __init__(self, environment: Any, prefix: Path, *, full_history: bool = False) -> None:
         """With ``full_history``, ``_stats_history.csv`` has recent percentiles per request kind, not run totals."""

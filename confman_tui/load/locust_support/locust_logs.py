@@ -40,7 +40,7 @@ class LogCapture:
 
 
 class LogStream:
-    """A text stream whose lines are log records."""
+    """A file-like object that logs the text written to it as errors; gevent prints its exceptions to it."""
 
     def write(self, text: str) -> None:
         if text.strip():

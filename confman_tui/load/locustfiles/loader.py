@@ -1,4 +1,4 @@
-"""Imports a locustfile in a worker, and refuses what it can't run."""
+"""Imports a locustfile in a worker, and rejects unsupported features such as load shapes and custom arguments."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def _parsed_options(job: LoadLocustfile) -> argparse.Namespace:
 
 
 def is_library(filename: str) -> bool:
-    """Return whether code belongs to Python, to an installed package or to this worker, and not to the user."""
+    """Return whether a source file belongs to Python, an installed package or this worker, and not to the user."""
     return filename.startswith(_LIBRARY_PATH_PREFIXES) or not {"site-packages", "dist-packages"}.isdisjoint(
         Path(filename).parts
     )
@@ -75,22 +75,22 @@ def _format_import_error(error: BaseException, path: str) -> str:
     text = str(error)
     if isinstance(error, SyntaxError) and error.filename:
         places, text = [*places, (error.filename, error.lineno)], error.msg
-    own = [f"{file}:{line}" for file, line in places if file == path or not is_library(file)]
-    return f"{own[-1] if own else path}: {type(error).__name__}: {text}"
+    user_places = [f"{file}:{line}" for file, line in places if file == path or not is_library(file)]
+    return f"{user_places[-1] if user_places else path}: {type(error).__name__}: {text}"
 
 
 def digest(path: str) -> str:
-    """Return a SHA-256 prefix over the locustfile and the modules that it has imported from its folder."""
+    """Return the first 12 hex digits of a SHA-256 over the locustfile and the modules it imported from its folder."""
     modules = (
         getattr(module, "__file__", None) for module in list(sys.modules.values()) if _is_outside_confman_tui(module)
     )
-    beside = {
+    sibling_files = {
         file for file in modules if file and Path(file).is_relative_to(Path(path).parent) and not is_library(file)
     }
-    whole = hashlib.sha256()
-    for file in (path, *sorted(beside - {path})):
-        whole.update(Path(file).read_bytes() if Path(file).is_file() else b"")
-    return whole.hexdigest()[:12]
+    hasher = hashlib.sha256()
+    for file in (path, *sorted(sibling_files - {path})):
+        hasher.update(Path(file).read_bytes() if Path(file).is_file() else b"")
+    return hasher.hexdigest()[:12]
 
 
 def _is_outside_confman_tui(module: object) -> bool:

@@ -45,6 +45,7 @@ class Meter:
         self.recorder = Recorder(now())
         self.stalls = StallMeter()
         self.in_flight: dict[int, float] = {}
+        """The start time of each request in flight, by user number."""
         self.users: dict[Any, tuple[int, Any]] = {}
         """Each user's number and `User` object, by its greenlet."""
         self.nodes: dict[str, str] = {}
@@ -52,6 +53,7 @@ class Meter:
         self.trouble = ""
         """The text of the latest failure that suggests an outage; empty once the worker has reported it."""
         self.errors: dict[tuple[str, ...], TaskError] = {}
+        """The exceptions of the locustfile's code, by type and traceback."""
         self.unreported_stats: Any = RequestStats(use_response_times_cache=False)
         self._stats_loggers = [(one.log_request, one.log_error) for one in (stats, self.unreported_stats)]
         stats.log_request = stats.log_error = lambda *_: None
@@ -64,22 +66,21 @@ class Meter:
     def set_nodes(self, nodes: tuple[str, ...]) -> None:
         self.nodes = dict(short_names(nodes))
 
-    def sanitize(self, text: object, longest: int = 200) -> str:
-        """Return text that came from the locustfile as one printable line of limited length, with the API key
-        hidden."""
-        return sanitize_text(str(text).replace(self._api_key, "(hidden)") if self._api_key else str(text), longest)
+    def sanitize(self, text: object, max_length: int = 200) -> str:
+        """Return text from the locustfile as one printable line of limited length, with the API key hidden."""
+        return sanitize_text(str(text).replace(self._api_key, "(hidden)") if self._api_key else str(text), max_length)
 
-    def track_in_flight(self, request: Callable[..., Any], number: int) -> Callable[..., Any]:
+    def track_in_flight(self, request: Callable[..., Any], user_number: int) -> Callable[..., Any]:
         """Wrap an HTTP client's ``request`` to notice hanging requests: Locust has no event for a request's start."""
 
         @wraps(request)
         def timed_request(*arguments: Any, **keywords: Any) -> Any:
-            self.in_flight[number] = at = now()
-            self.stalls.on_request_sent(number, at)
+            self.in_flight[user_number] = at = now()
+            self.stalls.on_request_sent(user_number, at)
             try:
                 return request(*arguments, **keywords)
             finally:
-                self.in_flight.pop(number, None)
+                self.in_flight.pop(user_number, None)
 
         return timed_request
 
@@ -88,18 +89,24 @@ class Meter:
         return max(0.0, at - next(iter(self.in_flight.values()), at))
 
     def on_request(
-        self, request_type: Any, name: Any, response_time: Any, response_length: Any, exception: Any = None, **more: Any
+        self,
+        request_type: Any,
+        name: Any,
+        response_time: Any,
+        response_length: Any,
+        exception: Any = None,
+        **details: Any,
     ) -> None:
         method, name, label, kind = self._stats_rows.get((request_type, name)) or self._new_stats_row(
             request_type, name
         )
         number, user = self.users.get(getcurrent(), (None, None))
-        url = more.get("url") or f"{getattr(user, 'host', '')}/"
+        url = details.get("url") or f"{getattr(user, 'host', '')}/"
         node = "/".join(str(url).split("/", 3)[:3])
         node = node if node in self.nodes else UNKNOWN_NODE
         took_ms = max(0.0, response_time or 0.0)
         counts = self._counts_by_label.get(label) or self._counts_by_label.setdefault(label, OperationCounts())
-        failure = self._classify_failure(exception, more.get("response"), node) if exception else None
+        failure = self._classify_failure(exception, details.get("response"), node) if exception else None
         self.recorder.on_request(kind, took_ms, failure, node=node)
         for log_request, log_error in self._stats_loggers:
             log_request(method, name, response_time, response_length or 0)
@@ -120,7 +127,7 @@ class Meter:
                 self.stalls.begin_think_time(number, at)
 
     def _new_stats_row(self, request_type: Any, name: Any) -> tuple[str, str, str, str]:
-        """Return the statistics row of a new request name: method, name, both as one label, and "GET" or "PUT"."""
+        """Return (method, name, "method name" label, "GET" for a read or else "PUT") for a new request name."""
         kind = "GET" if str(request_type).upper() in _READ_METHODS else "PUT"
         if len(self._stats_rows) >= MAX_NAMES:
             return "", OTHER, OTHER, kind
@@ -152,7 +159,7 @@ class Meter:
         return failure
 
     def on_exception(self, exception: BaseException | None, **_: Any) -> None:
-        """Count an exception of the file's code. Locust reports some in several ways; they count once."""
+        """Count an exception from the locustfile's code once, even if Locust reports it in several ways."""
         if exception is None or exception is self._last_error or isinstance(exception, StopUser | StopTest):
             return
         self._last_error, kind = exception, type(exception).__name__
@@ -169,7 +176,8 @@ class Meter:
         self.errors[key] = replace(self.errors[key], count=self.errors[key].count + 1)
 
     def close_second(self, at: float, users: int, lag_s: float) -> tuple[SecondCounts, dict[str, Any]]:
-        """End the current second, and return its counts and Locust's statistics as a worker reports them."""
+        """End the current one-second interval, whose event-loop lag was ``lag_s``. Return its counts, and Locust's
+        statistics in the format of a worker's report."""
         second, stats = self.recorder.close_second(at, self, users=users, hub_lag_s=lag_s), self.unreported_stats
         second.named, self._counts_by_label = self._counts_by_label, {}
         report = {

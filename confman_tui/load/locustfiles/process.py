@@ -28,14 +28,14 @@ from confman_tui.workloads.data.key_registry import write_registry
 IMPORT_TIMEOUT_S = 60.0
 """The time limit for importing a locustfile, and also for running its ``init`` listeners."""
 MAX_OUTPUT_BYTES = 1 << 20
-"""How much of the end of a worker's output is saved."""
+"""Only this many bytes at the end of a worker's output are saved."""
 
 
 class WorkerProcess:
-    """The program's handle on one locustfile worker. Used on one thread; waiting methods yield to its hub."""
+    """The main process's handle on a locustfile worker. Used on one thread; waiting methods yield to gevent."""
 
     def __init__(self, plan: RunPlan, index: int, registry_file: str) -> None:
-        """Start the process, which begins to import the file. Raises WorkerError."""
+        """Start worker number ``index``; ``registry_file`` lists the seeded keys. Raises WorkerError."""
         self.name = f"worker-{index + 1}"
         self._plan = plan
         self._output = bytearray()
@@ -62,7 +62,7 @@ class WorkerProcess:
             protocol.send(self._connection, message)
 
     def wait_until_loaded(self) -> str:
-        """Wait for `LocustfileLoaded` and return its digest. Raises UsageError if the file can't be run."""
+        """Wait until the worker has imported the locustfile, and return the file's digest. Raises UsageError."""
         path = self._plan.workload.locustfile
         with gevent.Timeout(
             IMPORT_TIMEOUT_S, UsageError(f"{path} did not finish loading within {IMPORT_TIMEOUT_S:g} s")
@@ -81,7 +81,7 @@ class WorkerProcess:
 
     @property
     def output(self) -> str:
-        """What the file printed and logged, without the API key."""
+        """What the locustfile printed and logged, with the API key hidden."""
         return self._redact_api_key(self._output.decode(errors="replace"))
 
     def _redact_api_key(self, text: str) -> str:
@@ -109,8 +109,8 @@ class WorkerProcess:
 
 
 def check_locustfiles(settings: Settings) -> None:
-    """Import each locustfile in a worker, with a dummy key registry, as nothing is seeded yet. Raises UsageError if a
-    file can't be imported or uses an unsupported feature."""
+    """Import each locustfile in a worker, with a dummy list of seeded keys, as nothing is seeded yet. Raises UsageError
+    if a file can't be imported or uses an unsupported feature."""
     namespaces = namespaces_of(TIERS[settings.tier])
     with tempfile.TemporaryDirectory(prefix="confman-tui-") as folder:
         registry = Path(folder) / "key-registry.json"

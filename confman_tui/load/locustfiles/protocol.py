@@ -1,4 +1,4 @@
-"""The messages between the program and a locustfile's worker: MessagePack with a length prefix, on a socket pair."""
+"""The messages between the main process and a locustfile's worker: length-prefixed MessagePack on a socket pair."""
 
 from __future__ import annotations
 
@@ -19,18 +19,20 @@ class LoadLocustfile(Struct, tag=True):
     plan: RunPlan
     index: int
     registry_file: str
+    """The path of the file that lists the seeded keys."""
     clock_anchor: float
+    """The seconds that the main process's clock adds to the machine's monotonic clock."""
 
 
 class LocustfileLoaded(Struct, tag=True):
-    """The response to `LoadLocustfile`."""
+    """The response to `LoadLocustfile`: the locustfile's hash, or the reason why it can't be run."""
 
     digest: str = ""
     error: str = ""
 
 
 class SecondReport(Struct, tag=True):
-    """A worker's counts for one second of the run."""
+    """A worker's counts for second ``number`` of the run (from 1); ``last`` marks its final report."""
 
     number: int
     last: bool
@@ -39,16 +41,15 @@ class SecondReport(Struct, tag=True):
 
 
 class TaskErrorsReport(Struct, tag=True):
-    """The exceptions of a worker so far."""
+    """All exceptions that the locustfile's code has raised in one worker."""
 
     errors: list[TaskError]
 
 
 class LocustfileFinished(Struct, tag=True):
-    """The users have stopped, and the file's listeners have run."""
+    """The users have stopped and the listeners have run. ``exit_code`` is ``environment.process_exit_code``, or 0."""
 
     exit_code: int
-    """``environment.process_exit_code``, or 0."""
 
 
 Message = (

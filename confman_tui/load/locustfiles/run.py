@@ -26,7 +26,7 @@ from confman_tui.load.workers.master_side.sample_emitter import SampleEmitter
 from confman_tui.load.workers.protocol.messages import BeginRun, EndRun, TroubleSeen, UseTargets
 
 STOP_TIMEOUT_S = 4.0
-"""A worker that has not reported its last second this long after the end is killed."""
+"""A worker that has not sent its final report this long after the run's end is killed."""
 TEARDOWN_TIMEOUT_S = 15.0
 """How long ``on_stop`` and the file's listeners may take after `STOP_TIMEOUT_S`."""
 _SHUTDOWN_TIMEOUT_S = 1.5
@@ -37,10 +37,10 @@ _ATEXIT_TIMEOUT_S = 1.0
 class LocustfileRun:
     """Runs a locustfile in workers. The engine calls `load`, `attach` and `execute`, or `close` if it never begins."""
 
-    def __init__(self, board: TargetBoard, on_notice: Callable[[str], None]) -> None:
+    def __init__(self, target_board: TargetBoard, on_notice: Callable[[str], None]) -> None:
         self.began: float | None = None
         """When the users started; None before that."""
-        self._board = board
+        self._board = target_board
         self._on_notice = on_notice
         self._workers: list[WorkerProcess] = []
         self._latest_reports: dict[str, SecondReport] = {}
@@ -84,14 +84,13 @@ class LocustfileRun:
         return EngineHealth(self.began is not None, self._stop_requested.is_set(), users, in_flight)
 
     def stop(self, within_s: float | None = None) -> None:
-        """Stop the users. ``within_s`` is given when the program is exiting: the workers are then killed shortly after
-        that many seconds."""
+        """Stop the users. With ``within_s`` (at program exit), kill the workers shortly after that many seconds."""
         self._stop_requested.set()
         if within_s is not None:
             self._kill_at = min(self._kill_at, now() + within_s + _SHUTDOWN_TIMEOUT_S)
 
     def abort(self) -> None:
-        """Make `load` fail at once."""
+        """Kill the workers, which makes a pending `load` fail at once."""
         for worker in self._workers:
             worker.kill()
 
@@ -141,45 +140,45 @@ class LocustfileRun:
         plan = self._plan
         self.began = started = now()
         ends = float("inf") if plan.duration_s is None else started + plan.warmup_s + plan.duration_s
-        seconds = SampleEmitter(started, plan.warmup_s, self._on_sample, self._fail)
+        emitter = SampleEmitter(started, plan.warmup_s, self._on_sample, self._fail)
         self._broadcast(BeginRun(started))
         self.set_targets(self._board.current)
-        readers = [gevent.spawn(self._read_messages, worker, seconds) for worker in self._workers]
+        readers = [gevent.spawn(self._read_messages, worker, emitter) for worker in self._workers]
         greenlets += readers
         while not self._stop_requested.wait(0.05) and now() < ends and not all(reader.ready() for reader in readers):
-            seconds.emit_complete()
+            emitter.emit_complete()
         stopped_at = now()
         if stopped_at < ends:
             self._broadcast(EndRun())
         self._stop_requested.set()
-        self._wait_for_workers(readers, stopped_at)
-        seconds.emit_remaining()
+        self._wait_for_workers_to_exit(readers, stopped_at)
+        emitter.emit_remaining()
         if self._fatal_error is not None:
             raise self._fatal_error
-        ended = stopped_at if self._problems else seconds.ended
+        ended = stopped_at if self._problems else emitter.ended
         return replace(
-            seconds.totals.outcome(max(ended, seconds.ended), stopped_early=ended < ends - 0.01),
+            emitter.totals.outcome(max(ended, emitter.ended), stopped_early=ended < ends - 0.01),
             invalid="; ".join(self._problems[:3]),
             task_errors=self._merged_errors(),
             locustfile_exit_code=max(map(abs, self._exit_codes.values()), default=0),
         )
 
-    def _wait_for_workers(self, readers: list[Any], since: float) -> None:
+    def _wait_for_workers_to_exit(self, readers: list[Any], stopped_at: float) -> None:
         for worker, reader in zip(self._workers, readers, strict=True):
             while not reader.ready():
                 stopped = worker.name in self._latest_reports and self._latest_reports[worker.name].last
-                if now() > min(self._kill_at, since + STOP_TIMEOUT_S + TEARDOWN_TIMEOUT_S * stopped):
+                if now() > min(self._kill_at, stopped_at + STOP_TIMEOUT_S + TEARDOWN_TIMEOUT_S * stopped):
                     reader.kill()
                     worker.kill()
                     why = "on_stop or a listener did not return" if stopped else "a task did not yield"
                     self._problems.append(f"{worker.name} was killed because {why}")
                 reader.join(0.05)
 
-    def _read_messages(self, worker: WorkerProcess, seconds: SampleEmitter) -> None:
-        seconds.join(worker.name)
+    def _read_messages(self, worker: WorkerProcess, emitter: SampleEmitter) -> None:
+        emitter.join(worker.name)
         try:
             for message in worker.messages:
-                self._on_message(worker.name, message, seconds)
+                self._on_message(worker.name, message, emitter)
                 if isinstance(message, LocustfileFinished):
                     wait_until(_ATEXIT_TIMEOUT_S, lambda: worker.process.poll() is not None)
                     return
@@ -188,18 +187,18 @@ class LocustfileRun:
         except Exception as error:
             self._fail(error)
         finally:
-            seconds.leave(worker.name)
+            emitter.leave(worker.name)
 
-    def _on_message(self, worker: str, message: object, seconds: SampleEmitter) -> None:
+    def _on_message(self, worker: str, message: object, emitter: SampleEmitter) -> None:
         match message:
             case SecondReport(number, last, counts, stats):
                 self._latest_reports[worker] = message
                 self._environment.runner.user_count = self.health.users
-                if counts.start >= (warm_at := seconds.started + self._plan.warmup_s) - 0.0005:
+                if counts.start >= (warm_at := emitter.started + self._plan.warmup_s) - 0.0005:
                     self._environment.events.worker_report.fire(client_id=worker, data=stats)
                     self._environment.stats.total.start_time = warm_at  # Locust's rates count from there
-                seconds.add(worker, number, counts, last=last)
-                seconds.emit_complete()
+                emitter.add(worker, number, counts, last=last)
+                emitter.emit_complete()
             case TroubleSeen(what=what):
                 self._report_trouble(what)
             case TaskErrorsReport(errors):

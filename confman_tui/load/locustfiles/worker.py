@@ -1,5 +1,5 @@
-"""The process that runs a locustfile; its argument is the descriptor of its socket to the program. As under ``locust
---headless``, the file sees a `LocalRunner`, the global events and monkey patching."""
+"""The process that runs a locustfile; its argument is the file descriptor of its socket to the main process. As under
+``locust --headless``, the locustfile sees a `LocalRunner`, the global events and monkey patching."""
 
 from __future__ import annotations
 
@@ -60,8 +60,7 @@ class LocustfileRunner(LocalRunner):
         self._next_number = 0
 
     def set_targets(self, targets: Targets) -> None:
-        """Point each user at the node that it should use now, unless the locustfile has set another address on its
-        client."""
+        """Point each user at its current node, unless the locustfile has changed the address of the user's client."""
         self._targets = targets
         self._meter.set_nodes(targets.nodes)
         for number, user in self._meter.users.values():
@@ -79,18 +78,22 @@ class LocustfileRunner(LocalRunner):
                 user = self._new_user(self.user_classes_by_name[name], number)
                 self._meter.users[user.start(self.user_greenlets)] = number, user
 
-    def _new_user(self, kind: Any, number: int) -> Any:
+    def _new_user(self, user_class: Any, user_number: int) -> Any:
         tls = self._tls
-        if tls != DEFAULT_TLS_OPTIONS and issubclass(kind, locust.FastHttpUser) and kind.ssl_context_factory is None:
+        if (
+            tls != DEFAULT_TLS_OPTIONS
+            and issubclass(user_class, locust.FastHttpUser)
+            and user_class.ssl_context_factory is None
+        ):
             context = make_context(tls)
-            kind.ssl_context_factory, kind.insecure = staticmethod(lambda *_, **__: context), tls.insecure
-        kind.host = self._route(self._targets, number) or self.environment.host
-        user = kind(self.environment)
+            user_class.ssl_context_factory, user_class.insecure = staticmethod(lambda *_, **__: context), tls.insecure
+        user_class.host = self._route(self._targets, user_number) or self.environment.host
+        user = user_class(self.environment)
         user.host = user.host  # copies the class attribute to the instance
         if isinstance(user, locust.HttpUser | locust.FastHttpUser):
             client: Any = user.client
             if hasattr(client, "request"):
-                client.request = self._meter.track_in_flight(client.request, number)
+                client.request = self._meter.track_in_flight(client.request, user_number)
             if tls != DEFAULT_TLS_OPTIONS and isinstance(user, locust.HttpUser):
                 client.verify = False if tls.insecure else tls.ca_file or True
                 client.cert = (tls.cert_file, tls.key_file) if tls.key_file else tls.cert_file
@@ -109,7 +112,7 @@ class LocustfileWorker:
         self._clock_offset_s = ClockOffset(job.clock_anchor).seconds
         self._stop_requested = Event()
         self._second_number = self._errors_sent = 0
-        self._last_cpu_times = self._cpu_times()
+        self._last_cpu_times = self._wall_cpu_and_run_queue_s()
         environment.events.request.add_listener(meter.on_request)
         environment.events.user_error.add_listener(meter.on_exception)
         # Exceptions of listeners and of on_stop are only logged, and those that end a greenlet only printed.
@@ -133,7 +136,7 @@ class LocustfileWorker:
                 environment.events.init.fire(environment=environment, runner=runner, web_ui=None)
                 send(self._connection, LocustfileLoaded())
             elif isinstance(message, BeginRun):
-                gevent.spawn(self._listen, messages)
+                gevent.spawn(self._handle_messages_during_run, messages)
                 self._run(message.started - self._clock_offset_s)
                 environment.events.quitting.fire(environment=environment, reverse=True)
                 environment.events.quit.fire(exit_code=environment.process_exit_code or 0)
@@ -141,7 +144,7 @@ class LocustfileWorker:
                 send(self._connection, LocustfileFinished(int(environment.process_exit_code or 0)))
                 return
 
-    def _listen(self, messages: Iterator[Any]) -> None:
+    def _handle_messages_during_run(self, messages: Iterator[Any]) -> None:
         for message in messages:
             if isinstance(message, UseTargets):
                 self._runner.set_targets(message.targets)
@@ -153,7 +156,7 @@ class LocustfileWorker:
         plan, meter, runner = self._job.plan, self._meter, self._runner
         ends = float("inf") if plan.duration_s is None else started + plan.warmup_s + plan.duration_s
         meter.close_second(started, 0, 0.0)  # drops the requests of init listeners
-        self._last_cpu_times, lag_s = self._cpu_times(), 0.0
+        self._last_cpu_times, lag_s = self._wall_cpu_and_run_queue_s(), 0.0
         runner.start(plan.users, spawn_rate=plan.users)
         while True:
             due = min(now() + TICK_S, started + self._second_number + 1, ends)
@@ -177,12 +180,12 @@ class LocustfileWorker:
         stopping.join()
 
     @staticmethod
-    def _cpu_times() -> tuple[float, float, float]:
+    def _wall_cpu_and_run_queue_s() -> tuple[float, float, float]:
         return now(), time.process_time(), run_queue_wait_s(threading.get_native_id()) or 0.0
 
     def _report_second(self, at: float, users: int, lag_s: float, *, last: bool = False) -> None:
         second, stats = self._meter.close_second(at, users, lag_s)
-        before, self._last_cpu_times = self._last_cpu_times, self._cpu_times()
+        before, self._last_cpu_times = self._last_cpu_times, self._wall_cpu_and_run_queue_s()
         seconds, cpu, wait = (later - earlier for later, earlier in zip(self._last_cpu_times, before, strict=True))
         name, seconds = f"worker-{self._job.index + 1}", max(seconds, 1e-3)
         second.worker_cpu, second.worker_wait = {name: cpu / seconds}, {name: min(1.0, wait / seconds)}
@@ -197,9 +200,9 @@ class LocustfileWorker:
             send(self._connection, TaskErrorsReport(errors))
 
 
-def main(descriptor: int) -> None:
-    os.set_inheritable(descriptor, False)
-    connection = socket.socket(fileno=descriptor)
+def main(socket_fd: int) -> None:
+    os.set_inheritable(socket_fd, False)
+    connection = socket.socket(fileno=socket_fd)
     messages = incoming(connection)
     sys.stdout.reconfigure(line_buffering=True, errors="backslashreplace")  # type: ignore[union-attr]
     job = next(messages)

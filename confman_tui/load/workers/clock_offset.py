@@ -22,7 +22,7 @@ def clock_anchor() -> float:
 
 
 class ClockOffset:
-    """Seconds to add to this process's clock to read the master's."""
+    """The offset from this process's clock to the master's: add ``seconds`` to a local time to get the master's."""
 
     def __init__(self, master_anchor: float | None = None) -> None:
         """``master_anchor`` is the master's `clock_anchor` if it runs on this machine, or else None."""

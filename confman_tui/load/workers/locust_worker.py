@@ -1,4 +1,4 @@
-"""Locust's own worker, with this program's messages: joins a master and prepares the runs that it asks for."""
+"""Extends Locust's worker with this program's messages: joins a master and prepares the runs that it requests."""
 
 from __future__ import annotations
 
@@ -100,11 +100,7 @@ class LocustWorker(WorkerRunner):
         ):
             self.register_message(kind, listener)
         until = now() + self.options.wait_s
-        hello = {
-            **messages.version_info(),
-            "name": self.options.name,
-            "ticket": self.options.ticket,
-        }
+        hello = {**messages.version_info(), "name": self.options.name, "ticket": self.options.ticket}
         while not self.connection_event.is_set():
             if self.refusal:
                 raise NoMasterError(self.refusal)
@@ -152,7 +148,7 @@ class LocustWorker(WorkerRunner):
             case ClockResponse(sent, at):
                 self.offset.add_reading(sent, at, now())
             case PrepareRun() as prepared:
-                self._prepare(prepared)
+                self._prepare_run(prepared)
             case BeginRun(started) if self.run is not None:
                 self.run.begin(started)
             case UseTargets(targets) if self.run is not None:
@@ -171,41 +167,41 @@ class LocustWorker(WorkerRunner):
             sent += 1
             gevent.sleep(_INITIAL_CLOCK_SYNC_EVERY_S if sent < _INITIAL_CLOCK_SYNCS else _CLOCK_SYNC_EVERY_S)
 
-    def _refuse_unlisted_nodes(self, targets: Targets, run: int) -> bool:
+    def _refuse_unlisted_nodes(self, targets: Targets, run_number: int) -> bool:
         """Refuse the run and return True if the targets include a node outside this worker's ``--nodes``."""
         named = {targets.leader, targets.last_leader, *targets.ready, *targets.nodes, *targets.others.values()} - {None}
-        others = sorted(str(node) for node in named - set(self.options.nodes)) if self.options.nodes else []
-        if not others:
+        unlisted = sorted(str(node) for node in named - set(self.options.nodes)) if self.options.nodes else []
+        if not unlisted:
             return False
         if self.run is not None:
             self.run.abort()
-        which = messages.sanitize_text(others[0], 80)
+        which = messages.sanitize_text(unlisted[0], 80)
         why = UsageError(f"the master sends to {which}, which this worker's --nodes do not name")
-        self._refuse_run(run, f"its --nodes do not name {which}, which the run sends to", why)
+        self._refuse_run(run_number, f"its --nodes do not name {which}, which the run sends to", why)
         return True
 
-    def _refuse_run(self, run: int, sentence: str, why: ConfmanTuiError) -> None:
-        """Send the master the reason for refusing a run, and end the worker with the error ``why``."""
-        self.send(RunBroken(run, sentence, defect=False))
-        self.exit_error = why
-        self.leave(str(why))
+    def _refuse_run(self, run_number: int, reason: str, error: ConfmanTuiError) -> None:
+        """Send the master the ``reason`` for refusing a run, and end the worker with ``error``."""
+        self.send(RunBroken(run_number, reason, defect=False))
+        self.exit_error = error
+        self.leave(str(error))
 
-    def _prepare(self, prepared: PrepareRun) -> None:
+    def _prepare_run(self, prepared: PrepareRun) -> None:
         if self._refuse_unlisted_nodes(prepared.targets, prepared.run):
             return
         if self.run is not None:
             self.run.abort()
-        plan, share, own = prepared.plan, prepared.share, self.options
-        if own.anchor is None:
+        plan, share, options = prepared.plan, prepared.share, self.options
+        if options.anchor is None:
             system = plan.access.system
             if is_file(system):
-                if not is_file(own.system):
+                if not is_file(options.system):
                     why = UsageError("the master uses a plug-in file: give this worker its copy with --system FILE.py")
                     self._refuse_run(prepared.run, "it was started without --system FILE.py", why)
                     return
-                system = own.system + "".join(system.partition("?")[1:])
-            access = replace(plan.access, system=system, account=own.account)
-            plan = replace(plan, api_key=own.api_key, tls=own.tls, access=access)
+                system = options.system + "".join(system.partition("?")[1:])
+            access = replace(plan.access, system=system, account=options.account)
+            plan = replace(plan, api_key=options.api_key, tls=options.tls, access=access)
         try:
             check_plan(plan, share)
             raise_open_file_limit(plan.users, len(prepared.targets.nodes), share.count)
@@ -255,6 +251,6 @@ class LocustWorker(WorkerRunner):
                 return
 
     def leave(self, reason: str) -> None:
-        """Ask the worker's main loop to exit for this reason."""
+        """Make the worker's main loop exit for this reason."""
         self.exit_reason = self.exit_reason or reason
         self.exit_requested.set()

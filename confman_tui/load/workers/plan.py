@@ -29,11 +29,11 @@ class NoMasterError(WorkerError):
 
 @dataclass(frozen=True, slots=True)
 class WorkerPlan:
-    """How many local and remote workers generate the load, and where they join."""
+    """The number of ``local`` workers, which the master starts, and of ``remote`` ones, which are started elsewhere
+    (``confman-tui worker``). A run waits up to ``wait_s`` seconds for the remote workers to join."""
 
     local: int
     remote: int = 0
-    """Workers that are started elsewhere (``confman-tui worker``); a run waits for them."""
     bind: tuple[str, int] = ("127.0.0.1", 0)
     """Interface and port that workers connect to; port 0 is a free one."""
     wait_s: float = 30.0
@@ -59,7 +59,7 @@ class WorkerConfig:
     """For a local worker, the seconds that the master's clock adds to the machine's monotonic clock. None for a remote
     worker, which requests the master's time."""
     ticket: str = field(default="", repr=False)
-    """Identifies a local worker to the master that started it."""
+    """A random secret that identifies a local worker to the master that started it."""
     nodes: tuple[str, ...] = ()
     """The only nodes that the worker may send to; empty: any that the master names."""
     api_key: str = field(default="", repr=False)
@@ -67,16 +67,14 @@ class WorkerConfig:
     account: Account | None = None
     tls: TlsOptions = DEFAULT_TLS_OPTIONS
     system: str = ""
-    """A remote worker's own ``--system`` option. For safety, it loads this plug-in file and never one that the master
-    names."""
+    """A remote worker's own ``--system``. For safety, it loads this plug-in file, never one that the master names."""
 
 
 @dataclass(frozen=True, slots=True)
 class WaitProgress:
-    """The progress of the wait for workers."""
+    """The wait for workers: ``present`` of ``wanted`` have joined at ``address``, with ``left_s`` until the timeout."""
 
     present: int
-    """How many of the wanted workers have joined."""
     wanted: int
     address: str
     left_s: float
@@ -84,12 +82,11 @@ class WaitProgress:
 
 @dataclass(frozen=True, slots=True)
 class WorkerShare:
-    """The part of a run that one worker carries out."""
+    """The part of a run for worker ``name``, number ``index`` of ``count``; its users count from ``first_user``."""
 
     index: int
     count: int
-    """The number of workers in the run."""
     first_user: int
     token: str
-    """Five hex digits that the keys of its writes begin with, different for each worker."""
+    """Five hex digits, different for each worker, that make the keys of its writes unique."""
     name: str

@@ -26,7 +26,7 @@ from confman_tui.settings.values import host_port
 
 STATS_REPORT_EVERY_S = 1.0
 _LINGER_MS = 300
-_LEAVE_TIMEOUT_S = LONGEST_REQUEST_S + STOP_GRACE_S + 1.0
+_EXIT_TIMEOUT_S = LONGEST_REQUEST_S + STOP_GRACE_S + 1.0
 
 
 def _make_locust_environment() -> Any:
@@ -111,7 +111,7 @@ def _run_until_exit(environment: Any, runner: LocustWorker, options: WorkerConfi
         runner.print_status("waiting for the requests in flight; repeat to quit immediately")
         runner.exit_requested.clear()
         run.stop()
-        gevent.wait([run.finished, runner.exit_requested, asked_to_quit], timeout=_LEAVE_TIMEOUT_S, count=1)
+        gevent.wait([run.finished, runner.exit_requested, asked_to_quit], timeout=_EXIT_TIMEOUT_S, count=1)
     environment.stop_timeout = 0.0
     if runner.run is not None:
         runner.run.abort()

@@ -37,8 +37,8 @@ from confman_tui.load.workers.protocol.messages import (
 FLUSH_EVERY_S = 0.02
 """Writes are reported to the master at most this often."""
 MIN_FLUSH_DELAY_S = 0.003
-"""A single write is reported this soon, so that the probe, which writes whenever the load does not, sees no gap and
-sends no needless write."""
+"""A single write is reported this soon. Otherwise the write probe, which tests availability whenever the load sends no
+writes, would see a gap and send a needless write."""
 STATUS_REPORT_EVERY_S = 0.25
 _WARMUP_TOLERANCE_S = 0.0005
 
@@ -97,23 +97,25 @@ class WorkerRun(Run):
     # -- the observer of the users' writes
 
     def started(self, at: float) -> None:
+        """Buffer the start time of a write for the master (`OperationSink`)."""
         self._batch.started(at)
         self._write_activity.set()
 
     def ended(self, operation: Operation) -> None:
+        """Buffer a finished write for the master (`OperationSink`)."""
         self._batch.ended(operation)
         self._write_activity.set()
 
-    def trouble(self, what: str) -> None:
-        """Tell the master of a failed or stalled request."""
-        self._worker.send(TroubleSeen(self.number, sanitize_text(what)))
+    def trouble(self, description: str) -> None:
+        """Report a failed or stalled request to the master."""
+        self._worker.send(TroubleSeen(self.number, sanitize_text(description)))
 
     # -- the run
 
-    def begin(self, started: float) -> None:
-        """Begin the run; ``started`` is on the master's clock."""
+    def begin(self, started_at: float) -> None:
+        """Begin the run at ``started_at``, a time on the master's clock."""
         self._offset_s = self._worker.offset.seconds
-        self._greenlets.append(gevent.spawn(self._run_and_detach, started - self._offset_s))
+        self._greenlets.append(gevent.spawn(self._run_and_clean_up, started_at - self._offset_s))
 
     def set_rate(self, rate: float) -> None:
         self._context.set_rate(rate)
@@ -121,9 +123,9 @@ class WorkerRun(Run):
     def abort(self) -> None:
         self._context.stopping = True
         gevent.killall([greenlet for greenlet in self._greenlets if greenlet is not gevent.getcurrent()])
-        self._detach()
+        self._clean_up()
 
-    def _detach(self) -> None:
+    def _clean_up(self) -> None:
         events = self._worker.environment.events
         for event, listener in (
             (events.user_error, self._on_user_error),
@@ -139,7 +141,7 @@ class WorkerRun(Run):
         self.finished.set()
         self._gil_tuning.close()
 
-    def _run_and_detach(self, started: float) -> None:
+    def _run_and_clean_up(self, started: float) -> None:
         self.in_progress = True
         try:
             self._run_to_end(started)
@@ -147,7 +149,7 @@ class WorkerRun(Run):
             # the master is gone, which the worker's heartbeats notice as well
             self._fatal_error = None
         finally:
-            self._detach()
+            self._clean_up()
 
     def _run_to_end(self, started: float) -> None:
         plan = self._plan
@@ -184,14 +186,14 @@ class WorkerRun(Run):
         locust_hacks.send_stats(self._worker)
         self._worker.send(WorkerDrained(self.number, ended + self._offset_s, self._requests, self.reported))
 
-    def _take_sample(self, at: float, cpu: float, *, last: bool = False) -> None:
+    def _take_sample(self, at: float, thread_cpu_s: float, *, last: bool = False) -> None:
         recorder = self._recorder
         assert recorder is not None
         seconds = max(at - recorder.second_start, 1e-9)
-        share = (cpu - self._last_thread_cpu_s) / seconds
+        share = (thread_cpu_s - self._last_thread_cpu_s) / seconds
         process_cpu = time.process_time()
         process_share = (process_cpu - self._last_process_cpu_s) / seconds
-        self._last_thread_cpu_s, self._last_process_cpu_s = cpu, process_cpu
+        self._last_thread_cpu_s, self._last_process_cpu_s = thread_cpu_s, process_cpu
         lag, self._lag_s = self._lag_s, 0.0
         second = recorder.close_second(at, self._context, users=self._user_count, engine_cpu=share, hub_lag_s=lag)
         second.worker_cpu = {self._share.name: process_share}

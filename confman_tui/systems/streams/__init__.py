@@ -1,4 +1,4 @@
-"""Watches and leases of the systems that have them. No I/O."""
+"""Builds and parses the watch and lease requests of the systems that support them. No I/O."""
 
 from collections.abc import Mapping
 from typing import Final

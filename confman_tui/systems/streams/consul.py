@@ -1,4 +1,4 @@
-"""Consul's blocking queries and sessions."""
+"""Implements watches and leases for Consul, with blocking queries and sessions."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _QUERY_BY_CONSISTENCY = {"": "&stale", "stale": "&stale", "default": "", "consis
 
 
 class ConsulStreams:
-    """The `Streams` for Consul: a watch is a blocking query, and a lease is a session."""
+    """The `Streams` for Consul; `Streams` documents the members. A watch is a blocking query, a lease a session."""
 
     every_event = False
     limits_connections = True
@@ -33,7 +33,7 @@ class ConsulStreams:
     ttl_range_s = (10, 3600)
 
     def put(self, key: str, number: int) -> Call[int]:
-        """Set a key in a transaction, since only that returns the write's index."""
+        """Set a key to ``number`` and return the write's index, which only a transaction reports."""
         operation = {"Verb": "set", "Key": key, "Value": b64encode(str(number).encode()).decode()}
         response = yield Request("PUT", "/v1/txn", json.dumps([{"KV": operation}]).encode())
         return whole(response.json()["Results"][0]["KV"]["ModifyIndex"])
@@ -66,7 +66,7 @@ class ConsulStreams:
         return lease.ttl_s
 
     def check(self, lease: GrantedLease, key: str) -> Call[LeaseState]:
-        """Look up a session. When autopilot removes a dead server, the sessions of its node go with it."""
+        """Check whether a session exists. When autopilot removes a dead server, its node's sessions are deleted too."""
         if (yield _session_info_request(lease.id)).json():
             return LeaseState.ALIVE
         if lease.owner is None:
@@ -75,6 +75,7 @@ class ConsulStreams:
         return LeaseState.GONE if (yield from _node_create_index(node)) == index else LeaseState.NODE_REMOVED
 
     def granted(self, run: int, serials: int) -> Call[list[str]]:
+        """List the IDs of the sessions that were created for the run with the random ID ``run``."""
         sessions = (yield Request("GET", "/v1/session/list?consistent")).json() or ()
         return [str(UUID(session["ID"])) for session in sessions if session["Name"] == _session_name(run)]
 
@@ -84,8 +85,8 @@ class ConsulStreams:
             response.json()
 
 
-def _session_name(run: int) -> str:
-    return f"confman-tui-{run:016x}"
+def _session_name(run_id: int) -> str:
+    return f"confman-tui-{run_id:016x}"
 
 
 def _session_info_request(session: str) -> Request:

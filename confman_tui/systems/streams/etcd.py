@@ -17,7 +17,7 @@ from confman_tui.systems.streams.interface import (
 )
 
 _REQUIRE_LEADER_HEADERS = {"Content-Type": "application/json", "Grpc-Metadata-Hasleader": "true"}
-"""A member without a leader then ends its watches, as it does for Kubernetes, instead of staying silent."""
+"""With these headers, which Kubernetes also sends, a member without a leader cancels its watches instead of hanging."""
 _LEASE_NOT_FOUND = b"requested lease not found"
 
 
@@ -62,7 +62,7 @@ class EtcdStreams:
         return whole(result.get("TTL", 0))
 
     def check(self, lease: GrantedLease, key: str) -> Call[LeaseState]:
-        """Check a lease by attaching a key, which goes through Raft, whereas TimeToLive reaches one member."""
+        """Check whether a lease exists by attaching ``key``: that goes through Raft, unlike a TimeToLive request."""
         response = yield _post("kv/put", key=_base64(key), lease=str(int(lease.id, 16)))
         if _LEASE_NOT_FOUND in response.body:
             return LeaseState.GONE
@@ -70,6 +70,7 @@ class EtcdStreams:
         return LeaseState.ALIVE
 
     def granted(self, run: int, serials: int) -> Call[list[str]]:
+        """Return the IDs of the leases that the run may have created: ``run`` plus each number below ``serials``."""
         yield from ()
         return [f"{run + serial:016x}" for serial in range(serials)]
 

@@ -31,7 +31,7 @@ Call: TypeAlias = Generator[Request, Response, _T]
 
 
 class Changes(NamedTuple):
-    """One message of a watch."""
+    """One message of a watch: the key's changes, or the reason why the watch ended."""
 
     events: Sequence[tuple[int, int]] = ()
     """(revision, number that the key was set to); the number is 0 if someone else changed the key."""
@@ -52,7 +52,7 @@ class GrantedLease(NamedTuple):
 
 
 class LeaseState(IntEnum):
-    """What a quorum says about a lease. Saved histories store the numbers."""
+    """The state of a lease, confirmed by a quorum. Saved histories store the numbers."""
 
     ALIVE = 1
     GONE = 2
@@ -72,9 +72,10 @@ class Streams(Protocol):
     max_watchers: int
     ttl_s: int
     ttl_range_s: tuple[int, int]
+    """The min and max TTL of a lease; ``ttl_s`` is the default."""
 
     def put(self, key: str, number: int) -> Call[int]:
-        """Set a key, and return the revision of that write."""
+        """Set a key to ``number``, and return the revision of that write."""
 
     def watch(self, key: str, after: int, consistency: str) -> Request:
         """Build a request that watches a key for changes after the revision ``after``."""
@@ -83,7 +84,7 @@ class Streams(Protocol):
         """Parse one message of a watch. Raises one of `MALFORMED`."""
 
     def grant(self, run: int, serial: int, ttl_s: int) -> Call[GrantedLease]:
-        """Create a lease. ``run`` is a random number of 62 bits by which `granted` finds it again."""
+        """Create lease number ``serial`` of the run with the random 62-bit ID ``run``, by which `granted` finds it."""
 
     def renew(self, lease: GrantedLease) -> Call[int]:
         """Renew a lease, and return its TTL in seconds; 0 if the server does not know it."""

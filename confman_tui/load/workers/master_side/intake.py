@@ -115,7 +115,7 @@ class Intake:
             master.run.on_message(worker, message)
 
     def _admit_exception(self, exception: dict[str, str]) -> bool:
-        """Sanitize a user's exception in place, and return whether Locust's exceptions file has room for it."""
+        """Sanitize a Locust user's exception in place; return False if `_MAX_EXCEPTIONS` are already recorded."""
         for name in exception:
             lines = exception[name][:_MAX_TRACEBACK_LENGTH].splitlines()
             exception[name] = "\n".join(sanitize_text(line) for line in lines)
@@ -129,7 +129,7 @@ class Intake:
             return
         ours = messages.version_info()
         if any(hello.get(name) != value for name, value in ours.items()):
-            self._refuse(client_id, hello, ours)
+            self._refuse_other_version(client_id, hello, ours)
             return
         known = master.workers.get(client_id)
         if known is None:
@@ -142,9 +142,12 @@ class Intake:
         if master.run is not None and not known.in_run:
             master.send_locust_message(client_id, MessageKind.WAIT, "the master is in the middle of a run")
 
-    def _refuse(self, client_id: str, hello: Hello, ours: dict[str, Any]) -> None:
+    def _refuse_other_version(self, client_id: str, hello: Hello, master_version: dict[str, Any]) -> None:
         theirs: dict[str, Any] = {**hello}
-        their_version, our_version = messages.format_version(theirs, ours), messages.format_version(ours, theirs)
+        their_version, our_version = (
+            messages.format_version(theirs, master_version),
+            messages.format_version(master_version, theirs),
+        )
         sentence = f"the master runs confman-tui {our_version}, and this is {their_version}"
         self._master.send_locust_message(client_id, MessageKind.REFUSED, sentence)
         if client_id not in self._wrong_version_ids and len(self._wrong_version_ids) < _MAX_REPORTED_WORKERS:
@@ -152,11 +155,11 @@ class Intake:
             who = sanitize_text(hello.get("name") or "a worker", 60)
             self._master.report(f"{who} was refused: it runs confman-tui {their_version}, and this is {our_version}")
 
-    def _unique_name(self, wanted: str) -> str:
+    def _unique_name(self, requested: str) -> str:
         taken = {worker.name for worker in self._master.workers.values()}
-        letters = (letter if letter.isalnum() or letter in "._-" else "-" for letter in wanted[:60])
-        wanted = "".join(letters).lstrip("._-") or "worker"
-        name, number = wanted, 2
+        letters = (letter if letter.isalnum() or letter in "._-" else "-" for letter in requested[:60])
+        requested = "".join(letters).lstrip("._-") or "worker"
+        name, number = requested, 2
         while name in taken:
-            name, number = f"{wanted}#{number}", number + 1
+            name, number = f"{requested}#{number}", number + 1
         return name

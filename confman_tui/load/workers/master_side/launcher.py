@@ -1,4 +1,4 @@
-"""Starts and ends the local workers: processes of our own, each with a log file."""
+"""Starts and ends the local worker processes, each with its own log file."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _MAX_LINE_LENGTH = 200
 
 @dataclass
 class LocalWorker:
-    """One local worker, as the program that started it sees it."""
+    """A worker process on this machine, with the path of its log file."""
 
     name: str
     process: ChildProcess
@@ -99,30 +99,30 @@ class Launcher:
     def reap(self, worker: LocalWorker) -> None:
         """Forget a worker that failed, and end it if it still runs. Its log is not removed."""
         self._all_exited_cleanly = False
-        self._remove(worker)
+        self._kill_and_forget(worker)
 
     def end_all(self) -> None:
-        """Wait for the workers that were asked to end, kill those that don't, and remove the logs if all went well. The
-        hub runs meanwhile, so that the requests to end are sent."""
+        """Wait for the workers that were told to quit, kill any that don't, and remove the logs if all exited cleanly.
+        Yields to gevent meanwhile, so that the quit messages are sent."""
         until = time.monotonic() + EXIT_TIMEOUT_S
         for worker in list(self.alive.values()):
             # closing its standard input would end it too, but without time to leave properly
             while worker.process.poll() is None and time.monotonic() < until:
                 gevent.sleep(_EXIT_POLL_S)
             self._all_exited_cleanly = self._all_exited_cleanly and worker.process.returncode == 0
-            self._remove(worker)
+            self._kill_and_forget(worker)
         folder, self._folder = self._folder, None
         if folder is not None and self._all_exited_cleanly:
             shutil.rmtree(folder, ignore_errors=True)
 
-    def _remove(self, worker: LocalWorker) -> None:
+    def _kill_and_forget(self, worker: LocalWorker) -> None:
         self.alive.pop(worker.pid, None)
         worker.process.end(0.0)
 
 
-def _remove_stale_logs(state: Path) -> None:
+def _remove_stale_logs(state_folder: Path) -> None:
     with contextlib.suppress(OSError):
-        for folder in state.glob("workers-*"):
+        for folder in state_folder.glob("workers-*"):
             match = re.fullmatch(r"workers-(\d+)-[0-9a-f]+", folder.name)
             if match is not None and not exists(int(match[1])):
                 shutil.rmtree(folder, ignore_errors=True)

@@ -27,7 +27,8 @@ class MessageHandler(Protocol):
 
     def on_invalid(self, client_id: str | None, why: str) -> None: ...
 
-    def on_refused(self) -> None: ...
+    def on_refused(self) -> None:
+        """Handle a connection that was rejected, usually because it lacks the workers' token."""
 
 
 class _MasterRunner(MasterRunner):
@@ -68,7 +69,7 @@ def start_master_runner(environment: Any, host: str, port: int, token: str, hand
 
 
 def in_dispatch_order(client_ids: Iterable[str]) -> list[str]:
-    """Sort workers in the order in which Locust's dispatcher assigns users to them: machines take turns."""
+    """Sort worker IDs in the order in which Locust's dispatcher assigns users: round-robin over the machines."""
     of_host: dict[str, int] = {}
     order: dict[str, tuple[int, str]] = {}
     for client_id in sorted(client_ids):

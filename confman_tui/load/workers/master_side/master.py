@@ -1,4 +1,4 @@
-"""Manages the workers, which start once and carry out plan after plan. Runs on the engine's thread."""
+"""The master, which starts and monitors the workers and reuses them for run after run. Runs on the engine's thread."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ START_TIMEOUT_S = 20.0
 CHECK_EVERY_S = 0.1
 WORKER_LATE_AFTER_S = 2.0
 """A worker that sends nothing for this long during a run is reported as late."""
-_READY_AGAIN_TIMEOUT_S = 3.0
+_READY_FOR_NEXT_RUN_TIMEOUT_S = 3.0
 
 
 class Master:
@@ -87,13 +87,13 @@ class Master:
             if local >= plan.local and remote >= plan.remote:
                 return
             if self._cancelled:
-                self._reap_unjoined(started)
+                self._kill_unjoined_workers(started)
                 raise WorkerError("stopped while waiting for workers")
             self._raise_if_start_failed(started)
             limit = plan.wait_s if local >= plan.local else START_TIMEOUT_S
             left = limit - (now() - began)
             if left <= 0:
-                self._reap_unjoined(started)
+                self._kill_unjoined_workers(started)
                 if local < plan.local:
                     raise WorkerError(f"{plan.local - local} of {plan.local} workers did not start within {limit:g} s")
                 refused = self.intake.refused_connections
@@ -126,7 +126,7 @@ class Master:
     def reset_cancel(self) -> None:
         self._cancelled = False
 
-    def _reap_unjoined(self, started: list[LocalWorker]) -> None:
+    def _kill_unjoined_workers(self, started: list[LocalWorker]) -> None:
         joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
         for local in started:
             if local.pid not in joined and local.pid in self._launcher.alive:
@@ -137,14 +137,14 @@ class Master:
             how = local.describe_exit()
             if how and local.pid in self._launcher.alive:
                 self._launcher.reap(local)
-                self._reap_unjoined(started)
+                self._kill_unjoined_workers(started)
                 raise WorkerError(f"{local.name} can't be started: it {how}")
 
     # -- runs
 
     def begin_run(self, run: RunListener) -> list[WorkerRecord]:
         """Return the run's workers, whose reports go to ``run`` until `end_run`. Raises WorkerError without any."""
-        until = now() + _READY_AGAIN_TIMEOUT_S
+        until = now() + _READY_FOR_NEXT_RUN_TIMEOUT_S
         while len(self.ready_workers()) < len(self.workers) and now() < until:
             gevent.sleep(0.01)
         workers = self.ready_workers()
@@ -173,8 +173,8 @@ class Master:
     def send_locust_message(self, client_id: str, kind: str, data: Any) -> None:
         self.runner.server.send_to_client(Message(kind, data, client_id))  # type: ignore[no-untyped-call]
 
-    def drop_worker(self, worker: WorkerRecord, sentence: str, *, reported: bool = True) -> None:
-        """Remove a worker and tell it to quit; with ``reported``, report ``sentence`` as the reason."""
+    def drop_worker(self, worker: WorkerRecord, message: str, *, reported: bool = True) -> None:
+        """Remove a worker and tell it to quit. If ``reported`` is set, report ``message`` as the reason."""
         self.workers.pop(worker.id, None)
         node = self.runner.clients.get(worker.id)
         if node is not None:
@@ -189,25 +189,24 @@ class Master:
         if self._closed:
             return
         if reported:
-            self.trouble(worker, sentence)
+            self.trouble(worker, message)
         if self.run is not None and worker.in_run:
             self.run.on_lost(worker)
 
-    def trouble(self, worker: WorkerRecord, sentence: str) -> None:
-        """Report a problem with a worker. If the worker takes part in the current run, mark that run's metrics as
-        invalid."""
+    def trouble(self, worker: WorkerRecord, message: str) -> None:
+        """Report a problem with a worker, and mark the current run as invalid if the worker takes part in it."""
         if self.run is not None and worker.in_run:
-            self.run.on_trouble(sentence)
-            sentence += "; the run continues with less load than requested"
-        self.report(sentence)
+            self.run.on_trouble(message)
+            message += "; the run continues with less load than requested"
+        self.report(message)
 
-    def report(self, sentence: str) -> None:
+    def report(self, message: str) -> None:
         """Pass a message about a problem to ``on_trouble``, unless the master is closed."""
         if not self._closed:
-            self._on_trouble(sentence)
+            self._on_trouble(message)
 
     def local_worker_by_ticket(self, ticket: str) -> LocalWorker | None:
-        """Return the not yet joined local worker that was given this secret, or None."""
+        """Return the local worker that was started with the secret ``ticket`` and has not joined yet, or None."""
         joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
         return next(
             (
@@ -273,8 +272,8 @@ class Master:
             )
 
 
-def wait_until(seconds: float, condition: Callable[[], bool]) -> bool:
-    until = time.monotonic() + seconds
+def wait_until(timeout_s: float, condition: Callable[[], bool]) -> bool:
+    until = time.monotonic() + timeout_s
     while not condition():
         if time.monotonic() >= until:
             return False

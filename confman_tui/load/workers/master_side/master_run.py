@@ -1,8 +1,5 @@
-"""One run that is spread over workers; lives on the engine's thread beside Locust's master.
-
-The engine uses it like a `confman_tui.load.run.Run`. The workers' raw counts are merged before anything is computed, so
-samples and outcome mean exactly the same as with one process.
-"""
+"""One run that is spread over workers; the engine's thread uses it like a `confman_tui.load.run.Run`. The workers' raw
+counts are merged before anything is computed, so samples and outcome mean the same as with one process."""
 
 from __future__ import annotations
 
@@ -19,14 +16,7 @@ from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.locust_support.locust_csv import CsvFiles
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import new_key_token
-from confman_tui.load.run import (
-    STOP_GRACE_S,
-    TICK_S,
-    EngineDefect,
-    longest_request_s,
-    spawn_rate,
-    user_class,
-)
+from confman_tui.load.run import STOP_GRACE_S, TICK_S, EngineDefect, longest_request_s, spawn_rate, user_class
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.load.workers.master_side.master import Master, wait_until
@@ -55,7 +45,7 @@ from confman_tui.load.workers.protocol.plausibility import WorkerReportChecker
 PREPARE_TIMEOUT_S = 10.0
 FINAL_REPORT_TIMEOUT_S = 2.0
 STOP_USERS_TIMEOUT_S = 5.0
-_MAX_PROBLEMS = 50
+_MAX_RECORDED_PROBLEMS = 50
 
 
 class DistributedRun:
@@ -64,13 +54,13 @@ class DistributedRun:
     def __init__(
         self,
         plan: RunPlan,
-        board: TargetBoard,
+        target_board: TargetBoard,
         on_sample: Callable[[SecondSample], None],
         observer: OperationSink | None,
         master: Master,
     ) -> None:
         self._plan = plan
-        self._board = board
+        self._board = target_board
         self._on_sample = on_sample
         self._observer = observer
         self._report_trouble: Callable[[str], None] = getattr(observer, "trouble", lambda what: None)
@@ -88,7 +78,7 @@ class DistributedRun:
         self._problems: list[str] = []
         self._emitter: SampleEmitter | None = None
         self.began: float | None = None
-        """The start time that was sent to the workers; None before. Read by other threads."""
+        """The start time that was sent to the workers; None before the start. Read by other threads."""
 
     @property
     def health(self) -> EngineHealth:
@@ -120,14 +110,14 @@ class DistributedRun:
     # -- RunListener
 
     def on_message(self, worker: WorkerRecord, message: RunMessage) -> None:
-        checker, seconds, nodes = self._report_checkers.get(worker.id), self._emitter, self._board.current.nodes
+        checker, emitter, nodes = self._report_checkers.get(worker.id), self._emitter, self._board.current.nodes
         match message:
-            case SecondCounted() if seconds is not None and checker is not None:
-                checker.check_second(message, seconds.started, now(), nodes)
-                seconds.add(worker.name, message.number, message.counts, last=message.last)
-                seconds.emit_complete()
-            case WritesReported() if self._observer is not None and seconds is not None and checker is not None:
-                checker.check_writes(message, seconds.started, now(), nodes)
+            case SecondCounted() if emitter is not None and checker is not None:
+                checker.check_second(message, emitter.started, now(), nodes)
+                emitter.add(worker.name, message.number, message.counts, last=message.last)
+                emitter.emit_complete()
+            case WritesReported() if self._observer is not None and emitter is not None and checker is not None:
+                checker.check_writes(message, emitter.started, now(), nodes)
                 message.replay(self._observer)
             case Pulse(oldest_s=oldest_s):
                 worker.pulse = message
@@ -164,9 +154,9 @@ class DistributedRun:
         if not self._workers:
             self._stop_requested.set()
 
-    def on_trouble(self, sentence: str) -> None:
-        if len(self._problems) < _MAX_PROBLEMS:
-            self._problems.append(sentence)
+    def on_trouble(self, message: str) -> None:
+        if len(self._problems) < _MAX_RECORDED_PROBLEMS:
+            self._problems.append(message)
 
     # -- the run
 
@@ -187,24 +177,24 @@ class DistributedRun:
             if plan.csv_prefix is not None
             else None
         )
-        helpers: list[Any] = []
+        greenlets: list[Any] = []
         with tuned_gil_and_gc():
             try:
                 if files is not None:
-                    helpers.append(self._spawn(files.write_each_second))
+                    greenlets.append(self._spawn(files.write_each_second))
                     gevent.sleep(0)
-                return self._run_to_end(environment, runner, files, helpers)
+                return self._run_to_end(environment, runner, files, greenlets)
             finally:
-                gevent.killall(helpers)
+                gevent.killall(greenlets)
                 for worker in self._workers:
                     if worker.drained is None:
                         master.send(worker, self._end_message)
-                self._end_users(runner)
+                self._stop_users(runner)
                 master.end_run()
                 if files is not None:
                     files.discard()
 
-    def _end_users(self, runner: Any) -> None:
+    def _stop_users(self, runner: Any) -> None:
         """Stop the users, and drop workers that take too long: Locust would wait a minute for them."""
         stopping = gevent.spawn(runner.stop)
         stopping.join(STOP_USERS_TIMEOUT_S)
@@ -217,7 +207,7 @@ class DistributedRun:
                     )
             stopping.join()
 
-    def _prepare(self) -> None:
+    def _prepare_workers(self) -> None:
         plan, master, workers = self._plan, self._master, list(self._workers)
         first_user = 0
         for index, (worker, users) in enumerate(zip(workers, self._users_per_worker(workers), strict=True)):
@@ -253,19 +243,19 @@ class DistributedRun:
     def _rate_share(self, rate: float, users: int) -> float:
         return rate * users / max(self._plan.users, 1)
 
-    def _run_to_end(self, environment: Any, runner: Any, files: CsvFiles | None, helpers: list[Any]) -> RunOutcome:
+    def _run_to_end(self, environment: Any, runner: Any, files: CsvFiles | None, greenlets: list[Any]) -> RunOutcome:
         plan, master = self._plan, self._master
-        self._prepare()
+        self._prepare_workers()
         started = now()
-        seconds = self._emitter = SampleEmitter(started, plan.warmup_s, self._on_sample, self._fail)
+        emitter = self._emitter = SampleEmitter(started, plan.warmup_s, self._on_sample, self._fail)
         for worker in self._workers:
-            seconds.join(worker.name)
+            emitter.join(worker.name)
             master.send(worker, BeginRun(started))
         self.began = started
         # the targets may have changed while the workers got ready
         self.set_targets(self._board.current)
-        ticking = self._spawn(self._tick, seconds)
-        helpers += [ticking, self._spawn(runner.start, plan.users, spawn_rate(plan.users))]
+        ticking = self._spawn(self._emit_samples_periodically, emitter)
+        greenlets += [ticking, self._spawn(runner.start, plan.users, spawn_rate(plan.users))]
         left = None if plan.duration_s is None else started + plan.warmup_s + plan.duration_s - now()
         if self._workers:
             self._stop_requested.wait(left)
@@ -287,15 +277,15 @@ class DistributedRun:
         gevent.kill(ticking)
         self._raise_fatal_error()
         ends = [worker.drained.ended for worker in self._workers if worker.drained is not None]
-        seconds.emit_remaining()
-        ended = max([*ends, seconds.ended]) if ends else now()
+        emitter.emit_remaining()
+        ended = max([*ends, emitter.ended]) if ends else now()
         if not self._problems:
-            self._check_totals(seconds.totals, environment)
-        outcome = seconds.totals.outcome(ended, stopped_early=self._stopped_early)
+            self._check_totals(emitter.totals, environment)
+        outcome = emitter.totals.outcome(ended, stopped_early=self._stopped_early)
         outcome = replace(outcome, invalid=self._invalid_reason())
         if files is None:
             return outcome
-        gevent.killall(helpers)
+        gevent.killall(greenlets)
         written = files.finish()
         return replace(outcome, files=written, file_error=files.error)
 
@@ -327,7 +317,7 @@ class DistributedRun:
         more = len(self._problems) - 1
         return self._problems[0] + (f" (and {more} more)" if more else "")
 
-    def _tick(self, seconds: SampleEmitter) -> None:
+    def _emit_samples_periodically(self, emitter: SampleEmitter) -> None:
         due = now() + TICK_S
         while True:
             gevent.sleep(max(0.0, due - now()))
@@ -336,7 +326,7 @@ class DistributedRun:
             due = at + TICK_S
             # this thread was held up: first read what the workers sent meanwhile
             if lag < TICK_S:
-                seconds.emit_complete()
+                emitter.emit_complete()
 
     def _spawn(self, function: Callable[..., None], *arguments: Any) -> Any:
         greenlet = gevent.spawn(function, *arguments)

@@ -1,8 +1,6 @@
-"""Merges the per-second counts of several workers. Reads no clock: times are arguments.
-
-A second is complete once every expected worker has reported it, or a moment after its end. Later reports count for the
-next second: nothing is dropped, and the sum of the samples is the total.
-"""
+"""Merges the per-second counts of several workers. Reads no clock: times are arguments. A one-second interval is
+complete once every expected worker has reported it, or `LATE_WORKER_WAIT_S` after its end. Later reports count for the
+next interval, so nothing is dropped and the samples add up to the total."""
 
 from __future__ import annotations
 
@@ -18,7 +16,7 @@ _GAUGES = ("users", "in_flight", "oldest_in_flight_s", "not_started", "rate", "s
 
 
 class SecondsMerger:
-    """Merges the workers' numbered seconds (from 1) into complete seconds, in order and without a gap."""
+    """Merges the workers' one-second intervals ("seconds", numbered from 1), in order and without a gap."""
 
     def __init__(self, started: float) -> None:
         self.started = started
@@ -38,7 +36,7 @@ class SecondsMerger:
             self._last_number_by_worker[worker] = inf
 
     def add(self, worker: str, number: int, second: SecondCounts, *, last: bool = False) -> None:
-        """Add a worker's counts since its last report; a worker may skip a number."""
+        """Add a worker's counts since its previous report as second ``number``; ``last`` marks its final report."""
         self._unmerged.append((number, worker, second))
         if worker in self._last_number_by_worker:
             self._last_number_by_worker[worker] = inf if last else max(self._last_number_by_worker[worker], number)
@@ -49,24 +47,24 @@ class SecondsMerger:
         return sum(second.requests for _number, _worker, second in self._unmerged)
 
     def pop_complete(self, at: float) -> list[SecondCounts]:
-        whole = []
+        merged = []
         while self._next_is_complete() or (
-            self._expects_workers() and at >= self.started + self._next_number + LATE_WORKER_WAIT_S
+            self._has_active_workers() and at >= self.started + self._next_number + LATE_WORKER_WAIT_S
         ):
-            whole.append(self._merge_next())
-        return whole
+            merged.append(self._merge_next())
+        return merged
 
     def pop_remaining(self) -> list[SecondCounts]:
-        whole = []
+        merged = []
         while self._unmerged:
-            whole.append(self._merge_next())
-        return whole
+            merged.append(self._merge_next())
+        return merged
 
-    def _expects_workers(self) -> bool:
+    def _has_active_workers(self) -> bool:
         return any(reached != inf for reached in self._last_number_by_worker.values())
 
     def _next_is_complete(self) -> bool:
-        return self._expects_workers() and all(
+        return self._has_active_workers() and all(
             reached >= self._next_number for reached in self._last_number_by_worker.values()
         )
 
@@ -77,20 +75,20 @@ class SecondsMerger:
         self._unmerged = [part for part in self._unmerged if part[0] > number]
         _keep_latest_gauges(parts)
         seconds = [second for _number, _worker, second in parts]
-        whole = SecondCounts.merged(seconds) if seconds else SecondCounts(self.ended, self.ended)
+        merged = SecondCounts.merged(seconds) if seconds else SecondCounts(self.ended, self.ended)
         ends = [second.end for reported, _worker, second in parts if reported == number]
-        whole.move_start(self.ended)
-        whole.end = self.ended = max(self.ended + _MIN_SAMPLE_S, *(ends or [self.started + number]))
-        return whole
+        merged.move_start(self.ended)
+        merged.end = self.ended = max(self.ended + _MIN_SAMPLE_S, *(ends or [self.started + number]))
+        return merged
 
 
-def _keep_latest_gauges(parts: list[tuple[int, str, SecondCounts]]) -> None:
-    """Set the `_GAUGES` fields to zero in all but each worker's latest report, so that merging does not add them
-    twice."""
+def _keep_latest_gauges(reports: list[tuple[int, str, SecondCounts]]) -> None:
+    """Zero the `_GAUGES` in all but each worker's latest report, so that merging does not add them twice. ``reports``
+    are (second's number, worker name, counts)."""
     latest: dict[str, int] = {}
-    for number, worker, _second in parts:
+    for number, worker, _second in reports:
         latest[worker] = max(latest.get(worker, 0), number)
-    for number, worker, second in parts:
+    for number, worker, second in reports:
         if number < latest[worker]:
             for gauge in _GAUGES:
                 if hasattr(second, gauge):

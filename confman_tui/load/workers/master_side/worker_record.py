@@ -1,5 +1,4 @@
-"""The master's record of each worker, and the interfaces between the master, its filter for incoming messages, and a
-run."""
+"""The master's record of each worker, and the interfaces between the master, its message filter and a run."""
 
 from __future__ import annotations
 
@@ -13,8 +12,7 @@ from confman_tui.load.workers.protocol.messages import FromMaster, Pulse, RunMes
 
 _MESSAGE_BURST = 5_000
 _MAX_MESSAGES_PER_S = 500
-"""The limit for one worker, which normally sends some sixty a second. It is generous because messages queue up while
-this program is paused."""
+"""The limit per worker, which normally sends about 60. It is generous because messages queue up during a pause."""
 
 
 @dataclass
@@ -54,7 +52,8 @@ class RunListener(Protocol):
 
     def on_lost(self, worker: WorkerRecord) -> None: ...
 
-    def on_trouble(self, sentence: str) -> None: ...
+    def on_trouble(self, message: str) -> None:
+        """Record a problem with a worker, which makes the run's metrics invalid."""
 
 
 class MasterInterface(Protocol):
@@ -70,12 +69,13 @@ class MasterInterface(Protocol):
     @property
     def remote_worker_count(self) -> int: ...
 
-    def local_worker_by_ticket(self, ticket: str) -> LocalWorker | None: ...
+    def local_worker_by_ticket(self, ticket: str) -> LocalWorker | None:
+        """Return the local worker that was started with the secret ``ticket`` and has not joined yet, or None."""
 
     def send(self, worker: WorkerRecord, message: FromMaster) -> None: ...
 
     def send_locust_message(self, client_id: str, kind: str, data: Any) -> None: ...
 
-    def drop_worker(self, worker: WorkerRecord, sentence: str, *, reported: bool = True) -> None: ...
+    def drop_worker(self, worker: WorkerRecord, message: str, *, reported: bool = True) -> None: ...
 
-    def report(self, sentence: str) -> None: ...
+    def report(self, message: str) -> None: ...

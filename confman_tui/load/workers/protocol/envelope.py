@@ -1,8 +1,6 @@
-"""Decodes Locust's messages between master and workers, and checks each field's bounds before it is used.
-
-A Locust message is MessagePack: its kind, its data, and the sender's name. This module defines the allowed kinds and
-data; anything else raises `InvalidMessage`. This program's own `messages` travel inside, and are checked too.
-"""
+"""Decodes Locust's messages between master and workers, and checks each field's bounds before it is used. A Locust
+message is MessagePack: its kind, its data, and the sender's name. Any kind or data that this module does not define
+raises `InvalidMessage`. This program's own `messages` travel inside, and are checked too."""
 
 from __future__ import annotations
 
@@ -22,19 +20,19 @@ from confman_tui.settings.values import MAX_USERS
 MAX_WORKER_MESSAGE_BYTES = 1 << 20
 """libzmq drops a connection that sends a longer message."""
 MAX_MASTER_MESSAGE_BYTES = 32 << 20
-"""A plan of a hundred thousand keys takes 5 MB."""
+"""The size limit of a message from the master; a plan with 100,000 keys takes 5 MB."""
 _MAX_NAME_LENGTH = 255
 _MAX_REQUESTS_PER_REPORT = 2_000_000
 
 _Name = Annotated[str, Meta(max_length=300)]
-_UserNumber = Annotated[int, Meta(ge=0, le=MAX_USERS)]
-_UsersByClass = Annotated[dict[Annotated[str, Meta(max_length=40)], _UserNumber], Meta(max_length=8)]
+_NumberOfUsers = Annotated[int, Meta(ge=0, le=MAX_USERS)]
+_UsersByClass = Annotated[dict[Annotated[str, Meta(max_length=40)], _NumberOfUsers], Meta(max_length=8)]
 _RequestCount = Annotated[int, Meta(ge=0, le=_MAX_REQUESTS_PER_REPORT)]
 _Milliseconds = Annotated[float, Meta(ge=0, le=1e8)]
 _TotalMilliseconds = Annotated[float, Meta(ge=0, le=1e14)]
 _Timestamp = Annotated[float, Meta(ge=0, le=1e11)]
 _Latencies = Annotated[dict[Annotated[int, Meta(ge=0, le=10**8)], _RequestCount], Meta(max_length=4_000)]
-_PerSecond = Annotated[dict[Annotated[int, Meta(ge=0, le=10**11)], _RequestCount], Meta(max_length=4_000)]
+_RequestsBySecond = Annotated[dict[Annotated[int, Meta(ge=0, le=10**11)], _RequestCount], Meta(max_length=4_000)]
 _TYPES, _NAMES = ("|".join(map(re.escape, column)) for column in zip(*LOCUST_ROWS.values(), strict=True))
 _RowType = Annotated[str, Meta(pattern=rf"\A({_TYPES}|)\Z")]
 _RowName = Annotated[str, Meta(pattern=rf"\A({_NAMES}|Aggregated)\Z")]
@@ -74,8 +72,8 @@ class StatsEntry(TypedDict):
     min_response_time: _Milliseconds | None
     total_content_length: Annotated[int, Meta(ge=0, le=2**60)]
     response_times: _Latencies
-    num_reqs_per_sec: _PerSecond
-    num_fail_per_sec: _PerSecond
+    num_reqs_per_sec: _RequestsBySecond
+    num_fail_per_sec: _RequestsBySecond
 
 
 class _StatsError(TypedDict):
@@ -94,12 +92,12 @@ class Stats(TypedDict):
     stats_total: StatsEntry
     errors: Annotated[dict[Annotated[str, Meta(max_length=64)], _StatsError], Meta(max_length=128 * len(LOCUST_ROWS))]
     user_classes_count: _UsersByClass
-    user_count: _UserNumber
+    user_count: _NumberOfUsers
 
 
 class _Spawned(TypedDict):
     user_classes_count: _UsersByClass
-    user_count: _UserNumber
+    user_count: _NumberOfUsers
 
 
 class _Exception(TypedDict):
@@ -120,7 +118,7 @@ class _Spawn(TypedDict):
 
 
 class _UserCount(TypedDict):
-    user_count: _UserNumber
+    user_count: _NumberOfUsers
 
 
 _WORKER_MESSAGE_TYPES: dict[str, Any] = {
@@ -173,17 +171,19 @@ def decode_from_master(data: bytes) -> Message:
     return _decode_message(data, _master_decoders, messages.decode_from_master, None)
 
 
-def _decode_message(data: bytes, kinds: dict[str, Any], decode_own: Any, sender: str | None) -> Message:
+def _decode_message(
+    data: bytes, decoders_by_kind: dict[str, Any], decode_custom_message: Any, sender: str | None
+) -> Message:
     what = "it is no message"
     try:
         kind, raw, receiver = _decode_envelope(data)
-        decode = kinds.get(kind)
+        decode = decoders_by_kind.get(kind)
         if decode is None:
             raise InvalidMessage("it is of no known kind")
         what = f"'{kind}' is malformed"
         content = decode(raw)
         if kind == MessageKind.MESSAGE:
-            content = decode_own(content)
+            content = decode_custom_message(content)
             what = f"'{type(content).__name__}' is malformed"
     except (ValueError, TypeError, RecursionError, OverflowError) as error:
         raise InvalidMessage(f"{what}: {messages.sanitize_text(str(error), 120)}") from None

@@ -29,10 +29,9 @@ from confman_tui.load.workers.protocol.listeners import private_socket_pair
 
 HANDSHAKE_TIMEOUT_S = 5.0
 MAX_BUFFERED_BYTES = 2 * MAX_WORKER_MESSAGE_BYTES
-"""The limit per connection. In the worst case, a message of empty parts, this many bytes take 9 MB of memory in
-libzmq."""
+"""The limit per connection. In the worst case (a message of empty parts) it takes 9 MB of memory in libzmq."""
 MAX_HANDSHAKE_BYTES = 4096
-"""The limit until the peer has proved that it has the token; an honest worker sends some 900 bytes until then."""
+"""The buffer limit until the peer has proved that it has the token; a real worker's handshake is about 900 bytes."""
 ENDLESS_MESSAGE_TEXT = f"a message that goes on after {MAX_BUFFERED_BYTES >> 10} KB"
 CHUNK_BYTES = 1 << 16
 _SIGNATURE_BYTES = 10
@@ -69,12 +68,13 @@ class Gatekeeper(Protocol):
         """Whether received messages are waiting in the queue for their consumer."""
 
     def make_room(self, connection: GatedConnection) -> None:
-        """Make room for more bytes from a connection. Raises BadSender if the connection is no longer allowed."""
+        """Free buffer space for a connection by closing others if needed. Raises BadSender if it must be closed."""
 
     def on_message(self, connection: GatedConnection, data: bytes) -> None:
-        """Queue a whole message, waiting for room. Its consumer must call `GatedConnection.on_consumed`."""
+        """Queue a whole message; blocks while the queue is full. The consumer must call
+        `GatedConnection.on_consumed`."""
 
-    def on_invalid(self, connection: GatedConnection, why: str) -> None:
+    def on_invalid(self, connection: GatedConnection, reason: str) -> None:
         """Handle a connection that is being closed because it sent something that no worker sends."""
 
     def on_closed(self, connection: GatedConnection, *, refused: bool) -> None:
@@ -88,9 +88,9 @@ def min_wire_bytes(size: int) -> int:
 
 
 class GatedConnection:
-    """One accepted connection, forwarded to its own ROUTER within the byte limit. Used on one hub's thread."""
+    """An accepted connection, forwarded to its own ZeroMQ ROUTER socket within the byte limit. Not thread-safe."""
 
-    def __init__(self, outer: Any, gatekeeper: Gatekeeper) -> None:
+    def __init__(self, peer_socket: Any, gatekeeper: Gatekeeper) -> None:
         self.number = next(_connection_numbers)
         self.buffered_bytes = 0
         """Bytes forwarded to libzmq that are not yet part of a consumed message."""
@@ -100,7 +100,7 @@ class GatedConnection:
         self.closed = False
         self._address = b""
         self._gatekeeper = gatekeeper
-        self._peer_socket = outer
+        self._peer_socket = peer_socket
         self._unix_socket: Any = None
         self._router: Any = None
         self._bytes_to_peer = 0
@@ -108,7 +108,7 @@ class GatedConnection:
         self._closed_by_peer = False
         self._dropped_by_libzmq = False
         """Whether libzmq ended the connection, for a missing token, another protocol or an oversized part."""
-        self._room_freed = Event()
+        self._buffer_space_freed = Event()
         """Set when buffer space is freed, or the connection ends."""
         self._inbound_greenlet: Any = gevent.spawn(self._serve)
         self._outbound_greenlet: Any = None
@@ -116,7 +116,7 @@ class GatedConnection:
 
     def on_consumed(self, size: int) -> None:
         self.buffered_bytes = max(0, self.buffered_bytes - min_wire_bytes(size))
-        self._room_freed.set()
+        self._buffer_space_freed.set()
 
     def send(self, data: bytes) -> None:
         """Send a message; never waits. Raises zmq.ZMQError."""
@@ -185,7 +185,7 @@ class GatedConnection:
             self._gatekeeper.make_room(self)
             self.buffered_bytes += len(data)
             self._unix_socket.sendall(data)
-            self._wait_for_room()
+            self._wait_for_buffer_space()
             data = self._peer_socket.recv(max(1, min(CHUNK_BYTES, self._free_bytes)))
 
     def _forward_to_peer(self) -> None:
@@ -195,11 +195,11 @@ class GatedConnection:
                 if not self.authenticated and self._bytes_to_peer > _BYTES_BEFORE_READY:
                     # everything up to now was the handshake
                     self.authenticated, self.buffered_bytes = True, 0
-                    self._room_freed.set()
+                    self._buffer_space_freed.set()
                 self._peer_socket.sendall(data)
         with contextlib.suppress(OSError):
             self._peer_socket.shutdown(socket.SHUT_RD)  # wakes the greenlet that waits for room
-        self._room_freed.set()
+        self._buffer_space_freed.set()
 
     def _receive_from_libzmq(self) -> bytes:
         data = b""
@@ -227,13 +227,13 @@ class GatedConnection:
     def _free_bytes(self) -> int:
         return (MAX_BUFFERED_BYTES if self.authenticated else MAX_HANDSHAKE_BYTES) - self.buffered_bytes
 
-    def _wait_for_room(self) -> None:
+    def _wait_for_buffer_space(self) -> None:
         checks = 0
         while self._free_bytes <= 0 and not self._outbound_greenlet.ready():
-            self._room_freed.clear()
+            self._buffer_space_freed.clear()
             # as long as a message waits to be taken, the connection is not stuck
             if (
-                self._room_freed.wait(STUCK_TIMEOUT_S / _MAX_CHECKS_WITHOUT_PROGRESS)
+                self._buffer_space_freed.wait(STUCK_TIMEOUT_S / _MAX_CHECKS_WITHOUT_PROGRESS)
                 or self._gatekeeper.has_backlog
                 or self._has_undelivered_message
             ):

@@ -58,9 +58,9 @@ class MessageKind(StrEnum):
     HELLO = "confman.hello"
     """From a worker: its `version_info`, its name, and its ticket if it is local."""
     REFUSED = "confman.refused"
-    """From the master: the worker is refused; a sentence that says why."""
+    """From the master: the worker is refused; the data is the reason."""
     WAIT = "confman.wait"
-    """From the master: the worker has to wait; a sentence that says why."""
+    """From the master: the worker has to wait; the data is the reason."""
     MESSAGE = "confman.message"
 
 
@@ -68,30 +68,29 @@ def version_info() -> dict[str, Any]:
     return {"version": __version__, "protocol": PROTOCOL}
 
 
-def format_version(theirs: Mapping[str, Any], others: Mapping[str, Any]) -> str:
+def format_version(info: Mapping[str, Any], other_info: Mapping[str, Any]) -> str:
     """Format one `version_info` for comparison with another; the protocol is added if the versions are equal."""
-    version = "".join(letter for letter in str(theirs.get("version"))[:30] if letter.isprintable())
-    return version if version != others.get("version") else f"{version} (messages of form {theirs.get('protocol')})"
+    version = "".join(letter for letter in str(info.get("version"))[:30] if letter.isprintable())
+    return version if version != other_info.get("version") else f"{version} (messages of form {info.get('protocol')})"
 
 
 # -- from a worker
 
 
 class ClockRequest(msgspec.Struct, frozen=True, tag=True):
-    """A worker's request for the master's time."""
+    """A worker's request for the master's time. ``at`` is the time of sending, on the worker's clock."""
 
     at: Timestamp
-    """The time of sending, on the worker's clock."""
 
 
 class PlanTaken(msgspec.Struct, frozen=True, tag=True):
-    """The worker is ready to begin."""
+    """The worker has accepted the plan of run number ``run``, and is ready to begin."""
 
     run: Number
 
 
 class SecondCounted(msgspec.Struct, frozen=True, tag=True):
-    """A worker's counts of one second of a run, or of the time since its last report."""
+    """A worker's counts since its previous report, normally one second. ``last`` marks its final report."""
 
     run: Number
     number: Annotated[int, Meta(ge=1, le=10**8)]
@@ -101,7 +100,7 @@ class SecondCounted(msgspec.Struct, frozen=True, tag=True):
 
 
 class WritesReported(msgspec.Struct, frozen=True, tag=True):
-    """The writes that were started and that ended since the last report, on the master's clock."""
+    """The start times of new writes, and the writes that ended, since the last report; on the master's clock."""
 
     run: Number
     started: Annotated[list[Timestamp], Meta(max_length=MAX_WRITES_PER_REPORT)]
@@ -126,7 +125,7 @@ class Pulse(msgspec.Struct, frozen=True, tag=True):
 
 
 class TroubleSeen(msgspec.Struct, frozen=True, tag=True):
-    """A request failed, or is late."""
+    """A request failed or is stalled; ``what`` describes the problem."""
 
     run: Number
     what: Text
@@ -144,12 +143,11 @@ class WorkerDrained(msgspec.Struct, frozen=True, tag=True):
 
 
 class RunBroken(msgspec.Struct, frozen=True, tag=True):
-    """The worker can't carry out the plan."""
+    """The worker can't carry out the plan. ``defect`` says whether the cause is a bug in the worker's own code."""
 
     run: Number
     error: Text
     defect: bool = True
-    """Whether the cause is an error in its own code."""
 
 
 RunMessage = PlanTaken | SecondCounted | WritesReported | Pulse | TroubleSeen | WorkerDrained | RunBroken
@@ -160,11 +158,10 @@ FromWorker = ClockRequest | RunMessage
 
 
 class ClockResponse(msgspec.Struct, frozen=True, tag=True):
-    """The master's time, in response to a `ClockRequest` that was sent at ``asked`` on the worker's clock."""
+    """A `ClockRequest` was sent at ``asked`` on the worker's clock, and received at ``at`` on the master's clock."""
 
     asked: Timestamp
     at: Timestamp
-    """When the request was received, on the master's clock."""
 
 
 class PrepareRun(msgspec.Struct, frozen=True, tag=True):
@@ -172,12 +169,11 @@ class PrepareRun(msgspec.Struct, frozen=True, tag=True):
 
     run: Number
     plan: RunPlan
-    """The run's plan with this worker's share of the request rate, and without the fields that only the master
-    needs."""
+    """The run's plan with this worker's share of the rate, and without the fields that only the master needs."""
     share: WorkerShare
     targets: Targets
     observed: bool
-    """Whether the run's writes are to be reported."""
+    """Whether the worker must report each write to the master."""
 
     @classmethod
     def of(
@@ -207,10 +203,9 @@ class UseRate(msgspec.Struct, frozen=True, tag=True):
 
 
 class EndRun(msgspec.Struct, frozen=True, tag=True):
-    """Begin no more requests, and wait for those in flight."""
+    """Send no more requests, and wait for those in flight: at most ``within_s``, or with None until they time out."""
 
     within_s: Seconds | None = None
-    """Seconds after which requests in flight are cut off; None: wait until they end or time out."""
 
 
 FromMaster = ClockResponse | PrepareRun | BeginRun | UseTargets | UseRate | EndRun
@@ -244,9 +239,11 @@ class WriteBatch:
         starts, self._started = self._started[:MAX_WRITES_PER_REPORT], self._started[MAX_WRITES_PER_REPORT:]
         max_ended = 0 if self._started else MAX_WRITES_PER_REPORT
         ends, self._ended = self._ended[:max_ended], self._ended[max_ended:]
-        return WritesReported(run, [at + offset_s for at in starts], [_shifted(write, offset_s) for write in ends])
+        return WritesReported(
+            run, [at + offset_s for at in starts], [_with_clock_offset(write, offset_s) for write in ends]
+        )
 
 
-def _shifted(write: Operation, offset_s: float) -> Operation:
+def _with_clock_offset(write: Operation, offset_s: float) -> Operation:
     due = None if write.due is None else write.due + offset_s
     return msgspec.structs.replace(write, start=write.start + offset_s, end=write.end + offset_s, due=due)

@@ -1,8 +1,6 @@
-"""Checks whether a worker's report or a master's plan can be true, once its fields are known to be within bounds.
-
-Workers with the token are trusted to report honest metrics. But a report about a future second, about nodes that are
-not the run's, or about another worker's writes would spoil the other workers' metrics, the verification and the files.
-"""
+"""Checks that a worker's report or a master's plan is plausible, once its fields are known to be within bounds. Workers
+with the token are trusted to report honest metrics. But a report about a future second, about unknown nodes, or about
+another worker's writes would spoil the other workers' metrics, the verification and the files."""
 
 from __future__ import annotations
 
@@ -24,7 +22,7 @@ from confman_tui.settings.values import MAX_ENTRIES, MAX_PAYLOAD, MAX_RATE, MAX_
 from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, WRITE_KINDS, OperationKind
 
 MAX_CLOCK_ERROR_S = 5.0
-"""Greatest error of a worker's clock after its correction, in seconds."""
+"""The max error of a worker's clock after its offset is corrected."""
 _MAX_SECONDS_AHEAD = 5
 _STATS_SLACK_S = 60
 _MAX_RUN_S = 2 * 86_400.0
@@ -52,14 +50,17 @@ class WorkerReportChecker:
         self._writes = 0
         self.requests = 0
         self.locust_requests = 0
+        """The requests in the worker's Locust statistics; ``requests`` is the sum of its per-second counts."""
         self._locust_seconds: set[int] = set()
         """The seconds that the worker's Locust statistics cover, on its own clock."""
 
-    def check_second(self, message: SecondCounted, began: float, at: float, nodes: Collection[str]) -> None:
+    def check_second(
+        self, message: SecondCounted, run_started_at: float, received_at: float, nodes: Collection[str]
+    ) -> None:
         counts = message.counts
-        if not self._last_second_number < message.number <= at - began + _MAX_SECONDS_AHEAD:
+        if not self._last_second_number < message.number <= received_at - run_started_at + _MAX_SECONDS_AHEAD:
             raise Implausible("a second out of turn")
-        if not began - MAX_CLOCK_ERROR_S <= counts.start <= counts.end <= at + MAX_CLOCK_ERROR_S:
+        if not run_started_at - MAX_CLOCK_ERROR_S <= counts.start <= counts.end <= received_at + MAX_CLOCK_ERROR_S:
             raise Implausible("a second of another time")
         if not counts.by_node.keys() <= {"", *nodes}:
             raise Implausible("requests to a node that is not the run's")
@@ -74,11 +75,13 @@ class WorkerReportChecker:
         self._last_second_number = message.number
         self.requests += counts.requests
 
-    def check_writes(self, message: WritesReported, began: float, at: float, nodes: Collection[str]) -> None:
+    def check_writes(
+        self, message: WritesReported, run_started_at: float, received_at: float, nodes: Collection[str]
+    ) -> None:
         self._writes += max(len(message.started), len(message.ended))
-        if self._writes > _MAX_WRITES_PER_S * (at - began + MAX_CLOCK_ERROR_S):
+        if self._writes > _MAX_WRITES_PER_S * (received_at - run_started_at + MAX_CLOCK_ERROR_S):
             raise Implausible("more writes than a process can send")
-        earliest, latest, known = began - MAX_CLOCK_ERROR_S, at + MAX_CLOCK_ERROR_S, {"", *nodes}
+        earliest, latest, known = run_started_at - MAX_CLOCK_ERROR_S, received_at + MAX_CLOCK_ERROR_S, {"", *nodes}
         if not all(earliest <= moment <= latest for moment in message.started):
             raise Implausible("a write of another time")
         for write in message.ended:
@@ -87,26 +90,26 @@ class WorkerReportChecker:
                 and (write.due is None or earliest <= write.due <= write.start + MAX_CLOCK_ERROR_S)
             ):
                 raise Implausible("a write of another time")
-            if not self._may_write(write):
+            if not self._is_allowed_write(write):
                 raise Implausible("a write that was not its own")
             if write.node not in known:
                 raise Implausible("a write to a node that is not the run's")
 
-    def _may_write(self, write: Operation) -> bool:
+    def _is_allowed_write(self, write: Operation) -> bool:
         if write.kind is Kind.PUT:
             return write.namespace in self._namespaces and self._match_own_key(write.key) is not None
         keys = self._key_space
         return write.kind in self._kinds and keys is not None and keys.contains(write.namespace, write.key)
 
-    def stats(self, report: Stats, lasted_s: float) -> None:
-        """Check a worker's report of Locust statistics, which arrived ``lasted_s`` seconds into the run. The number of
+    def stats(self, report: Stats, elapsed_s: float) -> None:
+        """Check a worker's report of Locust statistics, which arrived ``elapsed_s`` seconds into the run. The number of
         distinct seconds in the reports is limited, because Locust stores a count for each. Their times are not checked,
         because the worker's system clock may be wrong."""
         for entry in (*report["stats"], report["stats_total"]):
             if any(bucket_response_time(taken) != taken for taken in entry["response_times"]):
                 raise Implausible("times that Locust does not count")
             self._locust_seconds.update(entry["num_reqs_per_sec"], entry["num_fail_per_sec"])
-        if len(self._locust_seconds) > lasted_s + _STATS_SLACK_S:
+        if len(self._locust_seconds) > elapsed_s + _STATS_SLACK_S:
             raise Implausible("requests of more seconds than have passed")
         self.locust_requests += report["stats_total"]["num_requests"]
 

@@ -44,8 +44,7 @@ from confman_tui.load.workers.protocol.listeners import listen, private_socket_p
 from confman_tui.settings.values import host_port
 
 MAX_UNJOINED_CONNECTIONS = 128
-"""The limit on connections whose worker has not been admitted yet. It lets all possible workers (64 local, 64 remote)
-connect at once."""
+"""The limit on connections of workers not yet admitted. All possible workers (64 local, 64 remote) fit at once."""
 MAX_UNJOINED_BYTES = 8 << 20
 """The limit of buffered bytes for all unjoined connections together."""
 _MAX_QUEUED_MESSAGES = 32
@@ -75,17 +74,15 @@ class MasterSocket:
         port: int,
         token: str,
         on_refused: Callable[[], None],
-        on_bad: Callable[[str | None, str], None],
+        on_invalid_message: Callable[[str | None, str], None],
         has_joined: Callable[[str], bool],
     ) -> None:
-        """Listen on ``host`` (``*``: all interfaces) and ``port`` (0: a free port). Raises RPCError.
-
-        ``on_refused`` is called when libzmq drops a connection, usually in the handshake. ``on_bad`` gets a
-        connection's id (None if invalid) and the reason why its message was dropped.
-        """
+        """Listen on ``host`` (``*``: all interfaces) and ``port`` (0: a free port). Raises RPCError. ``on_refused`` is
+        called when libzmq drops a connection, usually in the handshake. ``on_invalid_message`` gets a connection's ID
+        (None if invalid) and the reason why its message was dropped."""
         self.secret = master_keys(token)[1]
         self._on_refused = on_refused
-        self._on_invalid = on_bad
+        self._on_invalid = on_invalid_message
         self._has_joined = has_joined
         self._connections: dict[int, GatedConnection] = {}
         self._by_client_id: dict[str, GatedConnection] = {}
@@ -158,8 +155,8 @@ class MasterSocket:
         return not self._queue.empty()
 
     def make_room(self, connection: GatedConnection) -> None:
-        """Close the largest unjoined connections while together they exceed `MAX_UNJOINED_BYTES`, so that they crowd
-        out neither joined workers nor each other."""
+        """Close the connections of workers not yet admitted, largest buffer first, while together they exceed
+        `MAX_UNJOINED_BYTES`, so that they can't crowd out other connections."""
         if not self._is_unjoined(connection):
             return
         unjoined = [each for each in self._connections.values() if self._is_unjoined(each)]
@@ -177,9 +174,9 @@ class MasterSocket:
             self._register_client_id(connection, connection.client_id)
         self._queue.put((connection, data))
 
-    def on_invalid(self, connection: GatedConnection, why: str) -> None:
+    def on_invalid(self, connection: GatedConnection, reason: str) -> None:
         if connection.authenticated and not self._closing:
-            self._on_invalid(connection.client_id, why)
+            self._on_invalid(connection.client_id, reason)
 
     def on_closed(self, connection: GatedConnection, *, refused: bool) -> None:
         self._connections.pop(connection.number, None)
@@ -204,15 +201,15 @@ class MasterSocket:
     def _accept(self, listener: Any) -> None:
         while True:
             try:
-                outer, _address = listener.accept()
-                outer.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                outer.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+                peer_socket, _address = listener.accept()
+                peer_socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                peer_socket.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
                 if hasattr(socket, "TCP_KEEPIDLE"):
-                    outer.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, _KEEPALIVE_IDLE_S)
+                    peer_socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, _KEEPALIVE_IDLE_S)
             except OSError:
                 gevent.sleep(_ACCEPT_RETRY_S)  # out of file descriptors, or the connection is gone already
                 continue
-            connection = GatedConnection(outer, self)
+            connection = GatedConnection(peer_socket, self)
             self._connections[connection.number] = connection
             unjoined = [each for each in self._connections.values() if self._is_unjoined(each)]
             if len(unjoined) > MAX_UNJOINED_CONNECTIONS:
