@@ -30,16 +30,16 @@ def _quote_for_display(text: str) -> str:
     return repr(plain if len(plain) <= 80 else plain[:79] + "…")
 
 
-def _normalise_host(raw: str, shown: str) -> str:
-    host = raw.lower()
+def _normalise_host(raw_host: str, quoted_url: str) -> str:
+    host = raw_host.lower()
     if ":" in host:
         try:
             return f"[{ipaddress.IPv6Address(host).compressed}]"
         except ValueError:
-            raise UsageError(f"the address {shown} has a malformed IPv6 host: {_ADDRESS_FORMAT_HINT}") from None
+            raise UsageError(f"the address {quoted_url} has a malformed IPv6 host: {_ADDRESS_FORMAT_HINT}") from None
     trimmed = host.removesuffix(".")
     if not trimmed or len(trimmed) > 253 or not all(_HOST_NAME_LABEL.fullmatch(label) for label in trimmed.split(".")):
-        raise UsageError(f"the address {shown} has a malformed host name: {_ADDRESS_FORMAT_HINT}")
+        raise UsageError(f"the address {quoted_url} has a malformed host name: {_ADDRESS_FORMAT_HINT}")
     return trimmed
 
 
@@ -127,8 +127,8 @@ def parse_nodes(text: str) -> tuple[str, ...]:
 
 
 def default_nodes(endpoint: str) -> tuple[str, ...]:
-    """Return one URL on the endpoint's host for each default port of the system that uses the endpoint's port. Raise
-    UsageError if no system uses that port by default."""
+    """Return a URL on the endpoint's host for each default port of the system that uses the endpoint's port by default.
+    Raise UsageError if there is no such system."""
     endpoint = parse_node(endpoint)
     base = endpoint.rpartition(":")[0]
     for system in SYSTEMS.values():

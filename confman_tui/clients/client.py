@@ -128,9 +128,9 @@ class ClusterClient:
         """The login account with its latest token. Other clients can reuse the token, so that no login is measured."""
         return self._sender.credentials.account
 
-    def set_aliases(self, others: Mapping[str, str]) -> None:
+    def set_aliases(self, aliases: Mapping[str, str]) -> None:
         """Set the map from the nodes' other names to their configured URLs, for redirects."""
-        self._sender.aliases = others
+        self._sender.aliases = aliases
 
     async def aclose(self) -> None:
         await self._sender.aclose()
@@ -150,15 +150,15 @@ class ClusterClient:
         """List all namespaces; on a system without namespaces, this program's non-empty key prefixes."""
         return await self._list_namespaces_among(node, OUR_NAMESPACES)
 
-    async def _list_namespaces_among(self, node: str, among: Sequence[str]) -> list[Namespace]:
+    async def _list_namespaces_among(self, node: str, candidates: Sequence[str]) -> list[Namespace]:
         try:
-            return await self._collect_list(node, self.system.namespaces(among))
+            return await self._collect_list(node, self.system.namespaces(candidates))
         except RejectedError:  # as etcd does with a lowered --max-txn-ops
-            if not (half := len(among) // 2) or not isinstance(self.system, LimitsValues):
+            if not (half := len(candidates) // 2) or not isinstance(self.system, LimitsValues):
                 raise
         return [
-            *await self._list_namespaces_among(node, among[:half]),
-            *await self._list_namespaces_among(node, among[half:]),
+            *await self._list_namespaces_among(node, candidates[:half]),
+            *await self._list_namespaces_among(node, candidates[half:]),
         ]
 
     async def put_namespace(
@@ -189,7 +189,7 @@ class ClusterClient:
     # Entries
 
     async def list_entries(self, node: str, namespace: str, *, first: int | None = None) -> list[Entry]:
-        """Return a small namespace's entries, or only the ``first`` ones; empty if the namespace is missing."""
+        """Return a small namespace's key-value pairs, at most ``first`` of them; empty if the namespace is missing."""
         return await self._collect_list(node, self.system.entries(namespace), first)
 
     async def each_entry(
@@ -245,6 +245,7 @@ class ClusterClient:
         return max(1, min(BATCH_ENTRIES, BATCH_BYTES // value_bytes)) if self.system.batch(()) else 1
 
     def _prepare_put(self, namespace: str, key: str, value: str) -> tuple[Request, Callable[[bytes], bool]]:
+        """Return a write request, and a function that checks whether a response body confirms the write."""
         writer = self.system.writer(namespace, key)
         path, body, proof = writer("", self.system.encoded(value.encode()))
         return Request(writer.method, path, body, writer.headers), lambda response: writer.is_done(response, proof)
@@ -254,12 +255,13 @@ class ClusterClient:
         response = await self._request(node, self.system.delete(namespace, key), missing_ok=True)
         return response.outcome.meaning is not Meaning.MISSING
 
-    async def count_entries(self, node: str, beginning: str = "") -> int:
-        """Count the keys in all namespaces whose name starts with ``beginning``, except the keys that record which
-        session uses a namespace."""
+    async def count_entries(self, node: str, namespace_prefix: str = "") -> int:
+        """Count the keys in the namespaces that start with ``namespace_prefix``, without `CLAIM_NAMESPACES`."""
         count = 0
         async with aclosing(
-            self._stream_list(node, self.system.count(beginning, CLAIM_NAMESPACES), bounds.MAX_STREAMED_LIST_BYTES)
+            self._stream_list(
+                node, self.system.count(namespace_prefix, CLAIM_NAMESPACES), bounds.MAX_STREAMED_LIST_BYTES
+            )
         ) as numbers:
             async for number in numbers:
                 count += number
@@ -322,7 +324,7 @@ class ClusterClient:
         return found
 
     async def require_leader(self, node: str) -> None:
-        """Raise NoLeaderError unless the node leads and is ready: until then, it reads from a partly applied log."""
+        """Raise NoLeaderError unless the node leads and is ready: before that, its log may be partly applied."""
         status = await self.status(node)
         if not (status.leads and status.ready):
             raise NoLeaderError(f"{self._short_names.get(node, node)} is not the leader")
@@ -367,13 +369,13 @@ class ClusterClient:
     async def run_steps(
         self,
         node: str,
-        start: Callable[[], Steps[Any]],
+        call_method: Callable[[], Steps[Any]],
         convert: Callable[[Any], _T],
         limit: int = bounds.MAX_HEALTH_BYTES,
     ) -> _T:
         """Send the requests that a plug-in's method yields, and convert its result. A failed request raises."""
         try:
-            steps = start()
+            steps = call_method()
             request = next(steps)
             while True:
                 response = await self._request(node, request_of(request), missing_ok=True, limit=limit)
@@ -387,10 +389,10 @@ class ClusterClient:
             raise RejectedError(f"{self.system.facts.title}: {failure_text(error)}") from None
 
     async def stream_lines(
-        self, node: str, request: Request, limit: int = bounds.MAX_BUFFERED_BYTES
+        self, node: str, request: Request, max_line_bytes: int = bounds.MAX_BUFFERED_BYTES
     ) -> AsyncGenerator[bytes]:
         try:
-            async with self._sender.stream_lines(node, request, limit) as (opened, lines):
+            async with self._sender.stream_lines(node, request, max_line_bytes) as (opened, lines):
                 if opened.response.status_code != 200:
                     raise self._error_of(await self._sender.read_error_response(opened))
                 async for line in lines:
@@ -408,11 +410,11 @@ class ClusterClient:
 
     @asynccontextmanager
     async def _stream(
-        self, node: str, request: Request, limit: int
+        self, node: str, request: Request, max_bytes: int
     ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes, None] | None], None]:
         """Open a response and its body's blocks (None if not found), using one ``concurrency`` slot."""
         try:
-            async with self._sender.stream(node, request, limit) as (opened, blocks):
+            async with self._sender.stream(node, request, max_bytes) as (opened, blocks):
                 if opened.response.status_code != 200:
                     response = await self._sender.read_error_response(opened)
                     if response.outcome.meaning is not Meaning.MISSING:
@@ -423,10 +425,10 @@ class ClusterClient:
         except (httpx.HTTPError, TimeoutError) as error:
             raise self._transport_error(node, error) from None
 
-    async def _stream_list(self, node: str, listing: Listing[_T], limit: int) -> AsyncGenerator[_T, None]:
+    async def _stream_list(self, node: str, listing: Listing[_T], max_bytes: int) -> AsyncGenerator[_T, None]:
         first, any_item = b"", False
         while listing.request is not None:
-            async with self._stream(node, listing.request, limit) as (opened, blocks):
+            async with self._stream(node, listing.request, max_bytes) as (opened, blocks):
                 if blocks is None:
                     return
                 try:
@@ -448,7 +450,7 @@ class ClusterClient:
                         NodeResponse(opened.node, 200, first, opened.redirected, outcome), self.system
                     ) from None
 
-    async def _collect_list(self, node: str, listing: Listing[_T], first: int | None = None) -> list[_T]:
+    async def _collect_list(self, node: str, listing: Listing[_T], max_items: int | None = None) -> list[_T]:
         made: list[_T] = []
         async with aclosing(self._stream_list(node, listing, bounds.MAX_BUFFERED_BYTES)) as items:
             async for item in items:
@@ -457,7 +459,7 @@ class ClusterClient:
                         f"{node} lists more than {bounds.MAX_BUFFERED_ITEMS:,} items, which is the limit"
                     )
                 made.append(item)
-                if len(made) == first:
+                if len(made) == max_items:
                     break
         return made
 

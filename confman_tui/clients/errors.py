@@ -22,7 +22,7 @@ class KeyReadOnlyError(ClusterError):
 
 
 class NoLeaderError(ClusterError):
-    """The node knows no leader, or the one it names does not serve writes: retry later."""
+    """The node knows no leader, or its leader does not serve writes: retry later."""
 
 
 class NotReplicatedError(ClusterError):
@@ -34,8 +34,7 @@ class RedirectedAgainError(NoLeaderError):
 
 
 class RedirectedAwayError(ClusterError):
-    """A redirect is not followed, because its target is not a configured node or it would change the request's
-    method."""
+    """A redirect is refused: its target is not a configured node, or it would change the request's method."""
 
 
 class UnreachableError(ClusterError):
@@ -63,7 +62,7 @@ class FullError(ClusterError):
 
 
 RETRYABLE: Final = (NoLeaderError, NotReplicatedError, UnreachableError)
-"""Errors that end when the cluster recovers. All requests may be repeated without harm."""
+"""Errors that end when the cluster recovers, so that an idempotent request may be retried."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -47,11 +47,9 @@ def compression_of(headers: Mapping[str, str]) -> str:
 
 
 class RequestSender:
-    """Sends a `ClusterClient`'s requests, following redirects and logging in. Bound to one event loop.
-
-    Methods raise httpx.HTTPError, TimeoutError, OversizedError, UnknownSystemError (for a compressed response),
-    RedirectedAgainError and RedirectedAwayError.
-    """
+    """Sends a `ClusterClient`'s requests, following redirects and logging in. Bound to one event loop. ``light``
+    selects `LightTransport`; each ``limit`` is a response size in bytes. Methods raise httpx.HTTPError, TimeoutError,
+    OversizedError, UnknownSystemError (for a compressed response), RedirectedAgainError and RedirectedAwayError."""
 
     def __init__(
         self,
@@ -131,7 +129,7 @@ class RequestSender:
         async with transport:
             async with asyncio.timeout(self._connect_s + self._timeout_s):
                 opened = await self._open(node, request, bounds.MAX_ERROR_BYTES, transport)
-            async with aclosing(opened.response), aclosing(_lines(opened, limit)) as lines:
+            async with aclosing(opened.response), aclosing(_read_lines(opened, limit)) as lines:
                 yield opened, lines
 
     async def read_error_response(self, opened: OpenResponse) -> NodeResponse:
@@ -147,8 +145,7 @@ class RequestSender:
     async def _open(
         self, node: str, request: Request, limit: int, transport: httpx.AsyncBaseTransport | None = None
     ) -> OpenResponse:
-        """Send a request, and resend it after a redirect or a login. ``limit`` bounds the body of any response but a
-        200."""
+        """Send a request, and resend it after a redirect or a login. ``limit``: max bytes of a non-200 body."""
         call = RequestPolicy(
             node, self.credentials, lambda location, at: target_of(location, at, self.nodes, self.aliases)
         )
@@ -171,18 +168,19 @@ class RequestSender:
                         status, body, outcome = refusal
                         return OpenResponse(node, httpx.Response(status), call.redirected, body, outcome)
 
-    async def renew_headers(self, refused: Mapping[str, str], node: str, meaning: Meaning) -> Mapping[str, str]:
-        """Return the headers to use after ``node`` rejected a request with the headers ``refused``. Log in first if
-        that can help."""
-        if self.credentials.needs_login(refused, meaning):
+    async def renew_headers(
+        self, rejected_headers: Mapping[str, str], node: str, meaning: Meaning
+    ) -> Mapping[str, str]:
+        """Return new auth headers after ``node`` rejected the old headers, logging in first if that can help."""
+        if self.credentials.needs_login(rejected_headers, meaning):
             async with asyncio.timeout(self._connect_s + self._timeout_s):
-                await self._log_in(node, refused)
+                await self._log_in(node, rejected_headers)
         return self.credentials.headers
 
     async def _send(
-        self, node: str, request: Request, identity: Mapping[str, str], transport: httpx.AsyncBaseTransport | None
+        self, node: str, request: Request, auth_headers: Mapping[str, str], transport: httpx.AsyncBaseTransport | None
     ) -> httpx.Response:
-        headers = {**identity, **request.headers}
+        headers = {**auth_headers, **request.headers}
         built = self._http.build_request(request.method, node + request.path, content=request.body, headers=headers)
         if transport is None:
             response = await self._http.send(built, stream=True)
@@ -194,9 +192,9 @@ class RequestSender:
             raise UnknownSystemError(f"{node} sent an unrequested compressed response ({compression})")
         return response
 
-    async def _log_in(self, node: str, sent: Mapping[str, str]) -> LoginRefusal | None:
+    async def _log_in(self, node: str, rejected_headers: Mapping[str, str]) -> LoginRefusal | None:
         async with self._login_lock:
-            login = self.credentials.plan_login(sent)
+            login = self.credentials.plan_login(rejected_headers)
             if not isinstance(login, Login):
                 return login
             await asyncio.sleep(login.delay_s)
@@ -241,7 +239,7 @@ class RequestSender:
             yield bytes(block)
 
 
-async def _lines(opened: OpenResponse, limit: int) -> AsyncGenerator[bytes]:
+async def _read_lines(opened: OpenResponse, limit: int) -> AsyncGenerator[bytes]:
     pending = bytearray()
     async with aclosing(cast(AsyncGenerator[bytes, None], opened.response.aiter_raw())) as chunks:
         async for chunk in chunks:

@@ -1,4 +1,4 @@
-"""The client for plug-ins, which can neither delete nor read a whole prefix, and may not even list one."""
+"""The client for plug-in systems, which reads and deletes key by key because they have no prefix operations."""
 
 from __future__ import annotations
 
@@ -34,8 +34,7 @@ class WrittenKeys:
 
 
 class KeyByKeyClient(ClusterClient):
-    """A plug-in's client, for which a namespace is the keys that the plug-in lists plus those that this session
-    wrote."""
+    """A client for which a namespace is the keys that the plug-in lists plus the keys that this session wrote."""
 
     system: PluginSystem
     key_by_key = True
@@ -44,7 +43,7 @@ class KeyByKeyClient(ClusterClient):
         super().__init__(*arguments, **keywords)
         self._written_keys = written
 
-    async def _keys(self, node: str, namespace: str) -> list[str]:
+    async def _list_keys(self, node: str, namespace: str) -> list[str]:
         prefix, keys = f"{namespace}/", set[str]()
         if self.system.plugin.supports("keys"):
             listed = await self.run_steps(
@@ -60,15 +59,15 @@ class KeyByKeyClient(ClusterClient):
         return sorted(keys.union(self._written_keys.by_namespace[namespace]))
 
     async def _key_counts(self, node: str, namespaces: Sequence[str]) -> dict[str, int]:
-        """Count each namespace's keys. The first is listed alone, so that a refusal is not repeated for all."""
-        first = await self._keys(node, namespaces[0])
-        others = await asyncio.gather(*(self._keys(node, name) for name in namespaces[1:]))
+        """Count each namespace's keys. The first namespace is listed alone, so that a denial is not repeated."""
+        first = await self._list_keys(node, namespaces[0])
+        others = await asyncio.gather(*(self._list_keys(node, name) for name in namespaces[1:]))
         return dict(zip(namespaces, map(len, (first, *others)), strict=True))
 
     async def list_namespaces(self, node: str) -> list[Namespace]:
         return [Namespace(name) for name, count in (await self._key_counts(node, OUR_NAMESPACES)).items() if count]
 
-    async def count_entries(self, node: str, beginning: str = "") -> int:
+    async def count_entries(self, node: str, namespace_prefix: str = "") -> int:
         """Count only the keys in the namespaces that this session has written to."""
         used = [
             name
@@ -83,7 +82,7 @@ class KeyByKeyClient(ClusterClient):
     async def each_entry(
         self, node: str, namespace: str, *, values: bool = True, local: bool = False
     ) -> AsyncGenerator[Entry, None]:
-        for key in await self._keys(node, namespace):
+        for key in await self._list_keys(node, namespace):
             if entry := await self.get_entry(node, namespace, key) if values else Entry(namespace, key, ""):
                 yield entry
 

@@ -22,7 +22,7 @@ _LEADER_CHECK_INTERVAL_S = 0.1
 _GRACE_AFTER_STOP_S = 0.4
 _INITIAL_CONCURRENCY = 4
 _FAST_RESPONSE_S = 1.0
-"""Each item done this fast raises the concurrency by one; starting at the maximum would swamp a slow cluster."""
+"""Each item done within this time adds 1 to the concurrency; starting at the maximum would swamp a slow cluster."""
 
 
 class StoppedError(Exception):
@@ -37,21 +37,21 @@ class LeaderRequests:
 
     def __init__(
         self,
-        leader_of: LeaderOf,
+        get_leader: LeaderOf,
         stop: asyncio.Event | None = None,
         *,
         stall_timeout_s: float = STALL_TIMEOUT_S,
         finish_s: float = 0.0,
     ) -> None:
-        """Set up the retries. ``stop`` ends them with `StoppedError`, but only after ``finish_s`` more seconds."""
-        self._leader_of = leader_of
+        """``get_leader`` returns the leader's URL. ``finish_s`` after ``stop`` is set, work raises `StoppedError`."""
+        self._leader_of = get_leader
         self._stop = stop
         self._stall_timeout_s = stall_timeout_s
         self._continue_after_stop_s = finish_s
         self._stopped_at: float | None = None
         self._last_success_at = asyncio.get_running_loop().time()
 
-    def _check_stop(self, grace_s: float = 0.0) -> None:
+    def _raise_if_stopped(self, grace_s: float = 0.0) -> None:
         if self._stop is None or not self._stop.is_set():
             return
         at = asyncio.get_running_loop().time()
@@ -64,7 +64,7 @@ class LeaderRequests:
         loop = asyncio.get_running_loop()
         pause, why = _FIRST_BACKOFF_S, "no leader is known"
         while True:
-            self._check_stop()
+            self._raise_if_stopped()
             leader = self._leader_of()
             if leader is not None:
                 try:
@@ -77,7 +77,7 @@ class LeaderRequests:
             waited = loop.time() - self._last_success_at
             if waited > self._stall_timeout_s:
                 raise ClusterError(f"the cluster accepted no request for {waited:.0f} s: {why}")
-            await self._pause(pause)
+            await self._sleep_unless_stopped(pause)
             pause = min(2 * pause, _MAX_BACKOFF_S)
 
     async def _run_while_leader(self, action: Callable[[str], Awaitable[T]], leader: str) -> T:
@@ -85,7 +85,7 @@ class LeaderRequests:
         task = asyncio.ensure_future(action(leader))
         try:
             while not (await asyncio.wait({task}, timeout=_LEADER_CHECK_INTERVAL_S))[0]:
-                self._check_stop(_GRACE_AFTER_STOP_S)
+                self._raise_if_stopped(_GRACE_AFTER_STOP_S)
                 if self._is_leader_lost(leader):
                     raise NoLeaderError("the leader was lost with a request in progress")
             return task.result()
@@ -102,7 +102,7 @@ class LeaderRequests:
         stopped = self._stop is not None and self._stop.is_set()
         return current is not None or stopped or waited > self._stall_timeout_s
 
-    async def _pause(self, seconds: float) -> None:
+    async def _sleep_unless_stopped(self, seconds: float) -> None:
         if self._stop is None or self._stop.is_set():
             await asyncio.sleep(seconds)
             return

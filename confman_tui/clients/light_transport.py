@@ -160,7 +160,7 @@ class LightTransport(httpx.AsyncBaseTransport):
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
         idle = self._idle_connections.setdefault(origin_of(request.url), [])
-        head = _encode_head(request)
+        head = _encode_request_head(request)
         body = b"".join([part async for part in cast(httpx.AsyncByteStream, request.stream)])
         while idle:
             connection = idle.pop()
@@ -211,7 +211,7 @@ class LightTransport(httpx.AsyncBaseTransport):
         self._idle_connections.clear()
 
 
-def _encode_head(request: httpx.Request) -> bytes:
+def _encode_request_head(request: httpx.Request) -> bytes:
     lines = [b" ".join((request.method.encode("ascii"), request.url.raw_path, b"HTTP/1.1"))]
     lines += [name + b": " + value for name, value in request.headers.raw]
     head = b"\r\n".join(lines)

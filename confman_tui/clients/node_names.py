@@ -58,7 +58,7 @@ class NodeNames:
         return not self._nodes.isdisjoint(self.aliases)
 
     def learn(self, name: str, node: str, *, sure: bool = False) -> None:
-        """Record that a node calls itself ``name``. Only if ``sure`` may the name be another node's address."""
+        """Record that a node calls itself ``name``; if that is another node's address, only when ``confirmed``."""
         if name == node:
             self.aliases.pop(name, None)
         elif sure or name not in self._nodes:

@@ -43,7 +43,7 @@ class NextAction(Enum):
 
 
 class LoginRefusal(NamedTuple):
-    """Why there is no usable token. It becomes the result of each request that needed one."""
+    """The response to a failed login, which becomes the result of each request that needed a token."""
 
     status: int
     body: bytes
@@ -61,30 +61,28 @@ class Credentials:
     """The API key or the current token, shared by all requests of a client. The client sends one login at a time."""
 
     def __init__(self, access: Access, api_key: str, clock: Callable[[], float] = now) -> None:
-        """Hold the credentials of ``access``. ``api_key`` is ignored for systems that have none."""
+        """``api_key`` is ignored for systems that have no API keys."""
         self.system = SYSTEMS[access.system]
         self.account = access.account
         token = self.account.token if self.account else ""
         self.headers: Mapping[str, str] = self.system.headers(api_key if self.system.facts.takes_key else token)
-        """Sent with every request. Each login replaces the object."""
+        """The auth headers of every request. Each login replaces the mapping."""
         self.anonymous: Mapping[str, str] = self.system.headers("")
-        """The headers of a request without any API key or token."""
         self._clock = clock
         self._last_login = -inf
         self._refusal: LoginRefusal | None = None
         self._refused_until = -inf
         self._backoff_s = FIRST_BACKOFF_S
 
-    def needs_login(self, sent: Mapping[str, str], meaning: Meaning) -> bool:
-        """Return whether logging in can help a rejected request that had the headers ``sent``. If a permission is
-        missing, it helps only if the request had no token."""
+    def needs_login(self, sent_headers: Mapping[str, str], meaning: Meaning) -> bool:
+        """Return whether a login can help a rejected request. A missing permission counts only if no token was sent."""
         return self.account is not None and (
-            meaning is Meaning.LOGIN or (meaning is Meaning.FORBIDDEN and sent == self.anonymous)
+            meaning is Meaning.LOGIN or (meaning is Meaning.FORBIDDEN and sent_headers == self.anonymous)
         )
 
-    def plan_login(self, sent: Mapping[str, str]) -> Login | LoginRefusal | None:
-        """Plan how to replace the headers that were ``sent``; None if another request already replaced them."""
-        request = self.system.login(self.account) if self.account is not None and sent == self.headers else None
+    def plan_login(self, sent_headers: Mapping[str, str]) -> Login | LoginRefusal | None:
+        """Return the login to send, the last refusal during its backoff, or None if the token was already replaced."""
+        request = self.system.login(self.account) if self.account is not None and sent_headers == self.headers else None
         if request is None:
             return None
         at = self._clock()
@@ -127,14 +125,14 @@ class RequestPolicy:
     __slots__ = ("_credentials", "_logged_in", "_target_of", "node", "redirected")
 
     def __init__(self, node: str, credentials: Credentials, target_of: Callable[[str, str], str | None]) -> None:
-        """Start at ``node``. ``target_of`` maps a ``Location`` and its sender to a configured node."""
+        """``node`` gets the first attempt. ``target_of`` maps a ``Location`` and its sender to a configured node."""
         self.node = node
         self.redirected = False
         self._credentials = credentials
         self._target_of = target_of
         self._logged_in = False
 
-    def next_action(self, sent: Mapping[str, str], status: int, location: str, body: bytes) -> NextAction:
+    def next_action(self, sent_headers: Mapping[str, str], status: int, location: str, body: bytes) -> NextAction:
         # Some stores name their leader with a 301 or 302. The request is repeated there unchanged.
         if status in FOLLOWED_STATUSES or (status in (301, 302) and self._credentials.system.facts.is_plugin):
             target = self._target_of(location, self.node)
@@ -148,7 +146,7 @@ class RequestPolicy:
             return NextAction.REDIRECTED_AWAY
         credentials = self._credentials
         outcome = credentials.system.outcome(status, body)
-        if not credentials.needs_login(sent, outcome.meaning):
+        if not credentials.needs_login(sent_headers, outcome.meaning):
             return NextAction.FINISH
         if self._logged_in:
             credentials.back_off(status, body, outcome)

@@ -30,13 +30,11 @@ _LOOPBACKS: Final = ("localhost", "127.0.0.1", "[::1]")
 
 
 def target_of(
-    location: str, request_url: str, nodes: Sequence[str], others: Mapping[str, str] = NO_ALIASES
+    location: str, request_url: str, nodes: Sequence[str], aliases: Mapping[str, str] = NO_ALIASES
 ) -> str | None:
-    """Return the member of ``nodes`` that a raw ``Location`` header points to, or None. Never raises.
-
-    The normalised address must be a node's, or one of the aliases in ``others``. One with a user, a control character,
-    a blank or a backslash matches no node. A relative reference is resolved against ``request_url``.
-    """
+    """Return the configured node that a raw ``Location`` header points to, or None. Never raises. The normalised
+    address must be in ``nodes`` or ``aliases``. An address with a user, a control character, a blank or a backslash
+    matches no node. A relative reference is resolved against ``request_url``."""
     location = location.strip(" \t")
     if not location or len(location) > _MAX_LOCATION_CHARS or _CONTROL_CHARACTER.search(location):
         return None
@@ -47,7 +45,7 @@ def target_of(
     if node is None:
         return None
     known = {normalise(configured) or configured: configured for configured in nodes}
-    return known.get(others.get(node, node)) or _match_loopback_alias(node, known)
+    return known.get(aliases.get(node, node)) or _match_loopback_alias(node, known)
 
 
 def format_location(location: str) -> str:
@@ -86,12 +84,12 @@ def _has_unambiguous_host(url: str) -> bool:
     return authority.isascii() and not any(char in authority for char in "@\\ %")
 
 
-def _match_loopback_alias(node: str, known: dict[str, str]) -> str | None:
+def _match_loopback_alias(node: str, nodes_by_url: dict[str, str]) -> str | None:
     scheme, _, rest = node.partition("://")
     host, _, port = rest.rpartition(":")
     if host not in _LOOPBACKS:
         return None
-    found = [known[url] for name in _LOOPBACKS if (url := f"{scheme}://{name}:{port}") in known]
+    found = [nodes_by_url[url] for name in _LOOPBACKS if (url := f"{scheme}://{name}:{port}") in nodes_by_url]
     return found[0] if len(found) == 1 else None
 
 

@@ -29,7 +29,7 @@ _ERRORS: dict[Meaning, tuple[type[ClusterError], str]] = {
     Meaning.FORBIDDEN: (KeyReadOnlyError, ""),
     Meaning.REJECTED: (RejectedError, "the node failed on this request"),
 }
-"""The error class for each meaning, and its message if the system has no advice."""
+"""The error class for each `Meaning` of a response, and the message to use if the system offers no explanation."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,12 +41,12 @@ class NodeResponse:
     outcome: Outcome
 
 
-def error_of(response: NodeResponse, name: str, system: System) -> ClusterError:
+def error_of(response: NodeResponse, node_name: str, system: System) -> ClusterError:
     meaning, _, text = response.outcome
     if meaning not in _ERRORS and (response.status >= 500 or response.status == 429):
         text = text or printable_line(response.body[:1024].decode("utf-8", "replace")) or "no reason given"
         transient = response.status in (429, *PROXY_ERROR_STATUSES)
-        return (NotReplicatedError if transient else RejectedError)(f"{response.status} from {name}: {text}")
+        return (NotReplicatedError if transient else RejectedError)(f"{response.status} from {node_name}: {text}")
     if meaning not in _ERRORS:
         return unknown_system_error(response, system)
     kind, message = _ERRORS[meaning]
@@ -54,7 +54,7 @@ def error_of(response: NodeResponse, name: str, system: System) -> ClusterError:
         message = text or message
     elif text and system.facts.is_plugin:
         message = text
-    return kind(f"{response.status} from {name}: {system.facts.explain(response.outcome) or message}")
+    return kind(f"{response.status} from {node_name}: {system.facts.explain(response.outcome) or message}")
 
 
 def unknown_system_error(response: NodeResponse, system: System) -> UnknownSystemError:

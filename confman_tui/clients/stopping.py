@@ -1,4 +1,4 @@
-"""Waits for work that the user can stop."""
+"""Awaits a coroutine, but cancels it when the user requests a stop."""
 
 from __future__ import annotations
 

@@ -31,7 +31,7 @@ _HOST_MISMATCH_CODES = frozenset({62, 64})
 @dataclass(frozen=True, slots=True)
 class TlsOptions:
     ca_file: str | None = None
-    """Absolute path of a PEM file with the only CAs to trust; None: those of this machine."""
+    """Absolute path of a PEM file with the only CAs to trust; None to trust this machine's CAs."""
     insecure: bool = False
     """Check no certificates: anyone between the program and the nodes can read the API key."""
     cert_file: str | None = None
@@ -91,10 +91,8 @@ def make_context(options: TlsOptions, kind: type[ssl.SSLContext] = ssl.SSLContex
 
 
 def http2_context(context: ssl.SSLContext) -> ssl.SSLContext:
-    """Return an HTTP/2 copy of a context from `make_context`; for any other context, one that trusts no CA.
-
-    A copy is needed because ALPN is set per context, and metrics are still read over HTTP/1.1.
-    """
+    """Return an HTTP/2 copy of a context from `make_context`; for any other context, a context that trusts no CA. A
+    copy is needed because ALPN is set per context, and metrics are still read over HTTP/1.1."""
     twin = _HTTP2_CONTEXT_FACTORIES.get(context, plain_context)()
     twin.set_alpn_protocols(["h2"])
     return twin

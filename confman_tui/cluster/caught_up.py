@@ -1,7 +1,5 @@
-"""Decides which nodes have caught up with the cluster, why others have not, and how long to wait for them. Pure.
-
-A caught-up node is ready and names the leader in its term. On any other node, a missing write proves nothing.
-"""
+"""Decides which nodes have caught up with the cluster, why others have not, and how long to wait for them. Pure. A
+caught-up node is ready and reports the current leader and term. Only on such a node does a missing key prove a loss."""
 
 from __future__ import annotations
 
@@ -55,13 +53,14 @@ class LaggingNode:
 
 
 class CatchUpTracker:
-    """Tracks which nodes are behind, and since when. Takes some or all views of the cluster, in order."""
+    """Tracks which nodes lag behind, and since when, from cluster views in time order."""
 
     def __init__(self) -> None:
         self._since: dict[str, tuple[str, float]] = {}
 
     def behind(self, view: ClusterView, restored_at: Mapping[str, float] | None = None) -> tuple[LaggingNode, ...]:
-        """Return the nodes that have not caught up, counting from ``restored_at`` at the earliest."""
+        """Return the nodes that have not caught up. ``restored_at`` maps nodes to the time when their fault was undone;
+        a node's lag counts from then at the earliest."""
         found = []
         for node in view.present:
             why = why_behind(view, node)
@@ -78,22 +77,19 @@ class CatchUpTracker:
 
 
 def nodes_to_wait_for(
-    behind: Collection[LaggingNode],
+    lagging: Collection[LaggingNode],
     membership: Membership,
     faulted: Collection[str],
     now: float,
     wait_s: float,
-    begun: float = 0.0,
+    run_started_at: float = 0.0,
 ) -> tuple[LaggingNode, ...]:
-    """Return the lagging nodes that are worth waiting for; none if no majority can come back.
-
-    A node is waited for until it has been behind for ``wait_s`` in total, or unresponsive for `GIVE_UP_AFTER_DOWN_S`.
-    Nodes that were down before the run began (``begun``) or still have an injected fault (``faulted``) are skipped.
-    Unlisted members are assumed to be up.
-    """
-    down_since = max(begun, now - GIVE_UP_AFTER_DOWN_S)
-    able = [one for one in behind if one.node not in faulted and (one.responds or one.since > down_since)]
-    lost = membership.votes(one.node for one in behind if one not in able)
+    """Return the lagging nodes that are worth waiting for; none if no majority can come back. A node is waited for
+    until it has lagged for ``wait_s``, or been unresponsive for `GIVE_UP_AFTER_DOWN_S`. Nodes that were down before the
+    run or still have an injected fault (``faulted``) are skipped. Members without an endpoint count as up."""
+    down_since = max(run_started_at, now - GIVE_UP_AFTER_DOWN_S)
+    able = [one for one in lagging if one.node not in faulted and (one.responds or one.since > down_since)]
+    lost = membership.votes(one.node for one in lagging if one not in able)
     if len(membership.voters) - lost < membership.quorum:
         return ()
     return tuple(one for one in able if now - one.since < wait_s)

@@ -50,11 +50,9 @@ class _EndpointReport:
 async def read_membership(
     client: ClusterClient, endpoints: Sequence[str], *, discover: bool = False, timeout_s: float = TIMEOUT_S
 ) -> Membership:
-    """Read the membership from the best-informed endpoint, or assume that the endpoints are the members.
-
-    ``discover`` adds endpoints for unlisted members. Raises MixedClustersError if two endpoints belong to different
-    clusters or are the same member.
-    """
+    """Read the membership from the most up-to-date endpoint, or assume that the endpoints are the members. ``discover``
+    adds endpoints for members that the user did not list. Raise MixedClustersError if two endpoints belong to different
+    clusters or are the same member."""
     if not isinstance(client.system, ListsMembers):
         return Membership.assumed(endpoints)
     reports = await asyncio.gather(*(_query_endpoint(client, url, timeout_s) for url in endpoints))
@@ -71,10 +69,10 @@ async def read_membership(
 
 
 def discoverable(membership: Membership) -> dict[str, Member]:
-    """Return the unlisted members, keyed by their first advertised URL that is safe to use."""
+    """Return the members that have no endpoint yet, keyed by their first advertised URL that is safe to use."""
     found = {}
     for member in membership.unlisted:
-        urls = [url for url in map(normalise, member.client_urls) if url and _is_usable(url, membership.endpoints)]
+        urls = [url for url in map(normalise, member.client_urls) if url and _is_safe_to_add(url, membership.endpoints)]
         if urls:
             found[urls[0]] = member
     return found
@@ -88,10 +86,10 @@ def _guess_urls_on_same_port(membership: Membership) -> dict[str, Member]:
         for member in membership.unlisted
         if member.address and not member.client_urls
     }
-    return {url: member for url, member in urls.items() if url and _is_usable(url, membership.endpoints)}
+    return {url: member for url, member in urls.items() if url and _is_safe_to_add(url, membership.endpoints)}
 
 
-def _is_usable(url: str, endpoints: Sequence[str]) -> bool:
+def _is_safe_to_add(url: str, endpoints: Sequence[str]) -> bool:
     downgrade = url.startswith("http:") and any(given.startswith("https:") for given in endpoints)
     # A remote member's "localhost" or wildcard address would lead to this machine instead.
     misleading = host_of(url) in ("0.0.0.0", "::") or (is_loopback(url) and not any(map(is_loopback, endpoints)))
@@ -131,7 +129,7 @@ def _membership_from_reports(reports: Sequence[_EndpointReport]) -> Membership:
     endpoints = [report.endpoint for report in reports]
     balancers = tuple(report.endpoint for report in reports if report.balancer)
     proxies = (*(report.endpoint for report in reports if report.status and report.status.proxy), *balancers)
-    best = max(reports, key=_freshness)
+    best = max(reports, key=_freshness_sort_key)
     assumed = replace(Membership.assumed(endpoints, best.error), proxies=proxies, balancers=balancers)
     if best.listed is None:
         learners = {report.endpoint for report in reports if report.status and report.status.learner}
@@ -140,7 +138,7 @@ def _membership_from_reports(reports: Sequence[_EndpointReport]) -> Membership:
     return assumed.updated(best.listed, {report.endpoint: report.raft_id for report in reports if report.raft_id})
 
 
-def _freshness(report: _EndpointReport) -> tuple[int, ...]:
+def _freshness_sort_key(report: _EndpointReport) -> tuple[int, ...]:
     status = report.status
     return (report.listed is not None, status.ready, status.term or 0, status.leads) if status else ()
 

@@ -18,7 +18,7 @@ class Fault:
     at: float
     """When the fault was injected. In a `FaultCaused` event, it is when the fault's effect was seen."""
     by: str = "you"
-    """Who requested it: ``you`` (a key), ``drill``, ``schedule`` (``--faults``), ``exit``."""
+    """Who requested the fault: ``you`` (the TUI's user), ``drill``, ``schedule`` (``--faults``) or ``exit``."""
     amount: float | None = None
     """Seconds that messages are late (`FaultKind.SLOW`), or the share of them that is lost (`FaultKind.LOSE`)."""
     command: FaultCommand | None = field(default=None, compare=False)
@@ -80,7 +80,7 @@ class ElectionCause(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Election:
-    """One election or leader stall, with each step in seconds from `origin`. None: the step was not seen."""
+    """One election or leader stall. Its steps, `lost_s` to `first_write_s`, count from `origin`; None: not seen."""
 
     origin: float
     """The injected fault's time or, without one, the last moment at which the old leader was seen to work."""
@@ -109,7 +109,7 @@ class Election:
     """The uncertainty of the steps that were seen by polling."""
     write_uncertainty_s: float
     detected_s: float | None = None
-    """Seconds until that poll's response or timeout told this program of the loss."""
+    """Until this program learned of the loss, from the response or timeout of the poll in `lost_s`."""
     intended_writes: int = 0
     """The number of writes started during the write downtime."""
     longest_wait_s: float = 0.0
@@ -123,7 +123,7 @@ class Election:
     writes_from_poll: bool = False
     """Whether the downtime counts from the last poll of a working leader, for lack of write attempts."""
     stuck_writes: int = 0
-    """Stalled requests: writes still pending more than a second after other writes succeeded again."""
+    """Writes still pending over a second after other writes succeeded again; the longest took ``stuck_s``."""
     stuck_s: float = 0.0
     stuck_on: str | None = None
     """The nodes on which writes stalled, separated by spaces."""

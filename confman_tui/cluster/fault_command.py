@@ -20,5 +20,5 @@ class FaultCommand:
 
     @property
     def failed(self) -> bool:
-        """Whether it has ended without an effect."""
+        """Whether the command had a problem and its effect was not seen."""
         return bool(self.problem) and self.seen is None

@@ -24,13 +24,13 @@ from confman_tui.cluster.unlisted_leader import follower_of_unlisted_leader, ser
 from confman_tui.core.quorum import quorum_of
 
 _FIRST_HEARTBEATS_S = 0.5
-"""Polls sent before a new leader's first heartbeats can have arrived don't count against it."""
+"""For this long after a node claims to lead, nodes that don't follow it are ignored: heartbeats take time."""
 _TERM_RESET_AFTER_S = 1.0
 """How long a majority (but not all nodes) must report lower terms before terms count as reset."""
 MAX_ELECTION_TO_SERVING_S = 3.0
-"""An elected node serves within this time, so a node that still follows after it is not the leader."""
+"""An elected node starts serving within this time; a node that still reports being a follower was not elected."""
 _MAX_STALE_CLAIM_S = 0.5
-"""A leader that came back may name its successor while it still claims to lead, but not for this long."""
+"""The longest that a resumed old leader may report its successor as leader while still claiming to lead."""
 _TERM_LAG_S = 0.5
 """How long a node may report an old term with a new leader."""
 _CLOCK_STEP_POLLS = 3
@@ -44,12 +44,12 @@ class ClusterRecord:
         self.nodes: dict[str, NodeRecord] = {}
         self.names = NodeNames(membership.endpoints)
         self._leader_id: str | None = None
-        """The ID by which the nodes report the leader. It stays the same when the leader gains or loses its
-        endpoint."""
+        """The ID by which the nodes report the leader. Unlike its label, it does not depend on having an endpoint."""
         self.set_membership(membership)
         self.term: int | None = None
         self.proven_term = -1
-        """The highest term with a claim, a named leader or a majority. No leader of a lower term can serve."""
+        """The highest term in which a node claimed or reported a leader, or that a majority has reached. No leader of a
+        lower term can serve."""
         self.proven_since = 0.0
         self._proof_received_at = 0.0
         """When the response came that proved `proven_term`."""
@@ -74,9 +74,9 @@ class ClusterRecord:
         self._labels = {member.raft_id: replace(member, endpoint=None).label for member in membership.members}
         self._endpoints = {member.raft_id: member.endpoint for member in membership.members}
         for node in self.nodes.values():
-            self._rename_leader_of(node)
+            self._refresh_reported_leader(node)
 
-    def _leader_named_by(self, node: NodeRecord) -> str | None:
+    def _leader_reported_by(self, node: NodeRecord) -> str | None:
         leader = node.leader_id
         if leader is None or node.raft_id is None or "://" in leader:
             return self.names.match(leader) or leader
@@ -85,9 +85,9 @@ class ClusterRecord:
         unheard = advertised.url if advertised is not None and advertised.raft_id is None else None
         return self.names.match(leader) or unheard or self._labels.get(leader) or f"member {leader}"
 
-    def _rename_leader_of(self, node: NodeRecord) -> None:
+    def _refresh_reported_leader(self, node: NodeRecord) -> None:
         if node.responding:
-            node.named_leader = self._leader_named_by(node)
+            node.named_leader = self._leader_reported_by(node)
             node.named_leader_and_term, node.view = (
                 (node.named_leader, node.term),
                 replace(node.view, names_leader=node.named_leader),
@@ -118,10 +118,8 @@ class ClusterRecord:
         return True
 
     def premature(self, poll: Poll) -> bool:
-        """Return whether the poll names the next leader with the old term, and so must be ignored for now.
-
-        etcd does this until it has applied an entry of the new term, but Raft allows only one leader per term.
-        """
+        """Return whether the poll reports the next leader with the old term, and so must be ignored for now. etcd does
+        this until it has applied an entry of the new term, but Raft allows only one leader per term."""
         node = self.nodes[poll.node]
         by_id = poll.own_name is not None and poll.term == self.leader_term
         if not by_id or poll.leader in (None, self._leader_id):
@@ -132,7 +130,7 @@ class ClusterRecord:
         return 0 <= poll.sent - node.premature_since < _TERM_LAG_S
 
     def take(self, poll: Poll) -> bool:
-        """Record a poll that is `in_order`; return True if it shows that the cluster was restored or recreated."""
+        """Record a poll that is `in_order`; return whether it shows that the cluster was restored or recreated."""
         node = self.nodes[poll.node]
         node.poll = poll
         node.failing_since = None if node.responding else node.failing_since or poll.answered
@@ -145,10 +143,10 @@ class ClusterRecord:
                     one.poll is not None and one.poll.kind is PollKind.REFUSED for one in self.nodes.values()
                 )
             return False
-        self._take_names(node, poll)
+        self._record_reported_names(node, poll)
         if poll.proxy:
             return False
-        self._take_claim(node, poll)
+        self._record_leadership_claim(node, poll)
         forgotten = self._all_were_down or self._terms_were_reset(poll)
         if forgotten:
             self._forget_terms()
@@ -165,7 +163,7 @@ class ClusterRecord:
             self.proven_term, self.proven_since, self._proof_received_at = proven, poll.sent, poll.answered
         return forgotten
 
-    def _take_names(self, node: NodeRecord, poll: Poll) -> None:
+    def _record_reported_names(self, node: NodeRecord, poll: Poll) -> None:
         names = self.names
         if poll.own_name is not None and poll.own_name != node.raft_id:
             if node.raft_id is not None and names.aliases.get(node.raft_id) == node.url:
@@ -174,7 +172,7 @@ class ClusterRecord:
             names.learn(poll.own_name, node.url)
             for other in self.nodes.values():
                 if other is not node:
-                    self._rename_leader_of(other)
+                    self._refresh_reported_leader(other)
         if node.claims_leadership and poll.leader is not None and names.match(poll.leader) != node.url:
             lasting = node.claimed_term == node.term and poll.sent - node.claim_since > _MAX_STALE_CLAIM_S
             if lasting or names.match(poll.leader) is None:
@@ -189,7 +187,7 @@ class ClusterRecord:
                     and there.named_leader_and_term == (there.url, node.term)
                 )
                 names.learn(poll.leader, node.url, sure=follows and poll.sent - node.claim_since > needed_s)
-        node.named_leader = self._leader_named_by(node)
+        node.named_leader = self._leader_reported_by(node)
         if node.named_leader_and_term != (node.named_leader, node.term):
             node.named_leader_and_term, node.named_since = (node.named_leader, node.term), poll.sent
         follows_itself = node.named_leader == node.url and not node.claims_leadership
@@ -197,7 +195,7 @@ class ClusterRecord:
             names.reject_guess(poll.leader)
             node.named_leader = names.match(poll.leader) or poll.leader
 
-    def _take_claim(self, node: NodeRecord, poll: Poll) -> None:
+    def _record_leadership_claim(self, node: NodeRecord, poll: Poll) -> None:
         if not node.claims_leadership:
             node.claimed_term, node.claim_jumped_term = None, False
             return
@@ -276,7 +274,7 @@ class ClusterRecord:
             return node.polled_after(node.jump_seen_at) and not self.contested(node)
         return True
 
-    def update_leader(self, polled: NodeRecord, poll: Poll) -> bool:
+    def update_leader(self, polled_node: NodeRecord, poll: Poll) -> bool:
         """Decide again who leads, after `take`; True if the leader or its term changed."""
         able = [node for node in self.nodes.values() if self._leads(node)]
         present = self.nodes.get(self.leader or "")
@@ -289,15 +287,15 @@ class ClusterRecord:
                 if not node.claim_jumped_term and self.follower_count(node) > self.follower_count(chosen):
                     chosen = node
         if chosen is None:
-            return self._update_from_followers(polled, poll)
+            return self._update_from_followers(polled_node, poll)
         changed = self._set_leader(chosen.url, chosen.raft_id or chosen.url, chosen.term, poll.sent)
         chosen.claim_jumped_term = False
         chosen.led_term = chosen.term
-        if changed or chosen is polled:
+        if changed or chosen is polled_node:
             self.last_led_at = chosen.poll.sent if chosen.poll is not None else None
         return changed
 
-    def _update_from_followers(self, polled: NodeRecord, poll: Poll) -> bool:
+    def _update_from_followers(self, polled_node: NodeRecord, poll: Poll) -> bool:
         known = (self._leader_id if self.leader is not None else None, self.leader_term)
         follower = follower_of_unlisted_leader(self.nodes.values(), self.proven_term, known) or serving_follower(
             self.nodes, self.proven_term
@@ -307,7 +305,7 @@ class ClusterRecord:
             return changed
         term = self.leader_term if follower.proxy and follower.leader_id == known[0] else follower.term
         changed = self._set_leader(follower.named_leader, follower.leader_id, term, poll.sent)
-        if changed or polled.named_leader == self.leader:
+        if changed or polled_node.named_leader == self.leader:
             self.last_led_at = poll.sent
         return changed
 
@@ -356,10 +354,8 @@ class ClusterRecord:
         return state is NodeState.LEADER or (state is NodeState.ELECTED and node.led_term != node.term)
 
     def _follows_dead_leader(self, node: NodeRecord) -> bool:
-        """Return whether the leader that this follower names is unresponsive or no longer leads.
-
-        The follower's poll must be newer than the leader's loss, and the leader's poll newer than its being named.
-        """
+        """Return whether the leader that this follower reports is unresponsive or no longer leads. The follower must
+        have been polled after the leader's loss, and the leader after the follower began to report it."""
         if node.poll is None or node.named_leader == self.leader:
             return False
         if self.leader is not None and self.leader_term >= node.term and node.poll.sent > self.leader_since:

@@ -23,6 +23,7 @@ def membership_changes(
 
 
 def _differences(before: Membership, after: Membership) -> Iterator[tuple[FactKind, Member | None, str]]:
+    """Yield (kind, affected member, description) for each change."""
     if set(before.identity).isdisjoint(after.identity):
         yield FactKind.CLUSTER_REPLACED, None, "the endpoints now belong to a different cluster, restored or recreated"
         return

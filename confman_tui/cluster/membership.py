@@ -42,14 +42,12 @@ class Membership:
         return cls(tuple(endpoints), members, unreadable=unreadable)
 
     def updated(
-        self, listed: MemberList, raft_ids: Mapping[str, str], *, rejoin: bool = False, foreign: Collection[str] = ()
+        self, node_list: MemberList, raft_ids: Mapping[str, str], *, rejoin: bool = False, foreign: Collection[str] = ()
     ) -> Membership:
-        """Return the membership according to a node's member list.
-
-        Endpoints are matched by the ID that they last reported (``raft_ids``), or else by advertised URL. Another
-        cluster responds at the ``foreign`` endpoints. For ``rejoin``, see `ListsMembers.members_rejoin`.
-        """
-        unlisted = {member.raft_id: replace(member, endpoint=None) for member in listed.members}
+        """Return the membership according to a node's member list. Endpoints are matched by the ID that they last
+        reported (``raft_ids``), or else by advertised URL. ``foreign`` endpoints belong to another cluster. ``rejoin``
+        is whether a removed member comes back by itself when its process does."""
+        unlisted = {member.raft_id: replace(member, endpoint=None) for member in node_list.members}
         matched = {url: unlisted.pop(raft_ids[url]) for url in self.endpoints if raft_ids.get(url) in unlisted}
         for url in self.endpoints:
             advertising = [member for member in unlisted.values() if url in map(normalise, member.client_urls)]
@@ -65,7 +63,7 @@ class Membership:
         return Membership(
             self.endpoints,
             tuple(members),
-            listed.cluster_id,
+            node_list.cluster_id,
             reported=True,
             removed=removed,
             proxies=self.proxies,
@@ -101,10 +99,10 @@ class Membership:
         return next((member for member in self.members if member.label == label), None)
 
     def votes(self, endpoints: Iterable[str]) -> int:
-        """Count the voters among these endpoints or labels."""
+        """Count the voters among these endpoints or `Member.label` values."""
         labels = set(endpoints)
         return sum(member.label in labels for member in self.voters)
 
     def spare_votes(self, up: Iterable[str]) -> int:
-        """Return how many more voters may fail if only ``up`` are up; negative without a quorum."""
+        """Return how many more voters may fail if only the endpoints ``up`` work; negative without a quorum."""
         return self.votes(up) - self.quorum

@@ -13,9 +13,9 @@ class NodeRecord:
 
     view: NodeView
     poll: Poll | None = None
-    """The last poll that was in order."""
+    """The latest poll, ignoring polls that arrived out of order. `consecutive_drops` counts those."""
     named_leader: str | None = None
-    """The URL of the leader that it names, or an unlisted leader's label where nodes use IDs."""
+    """The leader that the node reports: its URL, or its `Member.label` if it has no endpoint."""
     named_leader_and_term: tuple[str | None, int] = (None, -1)
     named_since: float = 0.0
     """When the first poll was sent that showed its current leader and term."""
@@ -24,7 +24,7 @@ class NodeRecord:
     """The term in which it claims to lead; None once it reports another role or its process ends."""
     claim_since: float = 0.0
     claim_jumped_term: bool = False
-    """Whether its claim went straight from an older term to this one, as a resumed leader's does."""
+    """Whether its claim to lead moved straight from an older term to `claimed_term`, as a resumed leader's does."""
     jump_seen_at: float = 0.0
     """When the response arrived that set `claim_jumped_term`."""
     known_term: int = 0
@@ -36,7 +36,7 @@ class NodeRecord:
     raft_id: str | None = None
     """The ID that the node last reported for itself, on systems whose nodes do."""
     premature_since: float | None = None
-    """Since when it has named a second leader for one term."""
+    """Since when the node has reported the next leader together with the previous leader's term."""
     failing_since: float | None = None
     last_dropped_poll: Poll | None = None
     consecutive_drops: int = 0

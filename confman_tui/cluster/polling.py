@@ -1,7 +1,5 @@
-"""Polls each node's status over a persistent connection, in a task of its own so that none delays another.
-
-Polls follow a fixed grid of times. A time that passes during a poll is skipped, so a node never has two at once.
-"""
+"""Polls each node's status over a persistent connection, in one task per node so that no node delays another. Polls
+follow a fixed schedule. A poll that falls due during the previous poll is skipped, so polls never overlap."""
 
 from __future__ import annotations
 
@@ -39,7 +37,7 @@ MIN_LOGIN_INTERVAL_S = 2.0
 """The minimum time between logins at one node, so that a wrong password can't keep the cluster busy."""
 
 Identify = Callable[[Mapping[str, str], str, Meaning], Awaitable[Mapping[str, str]]]
-"""Logs in at a node that rejected these headers, and returns new authentication headers."""
+"""Takes the rejected headers, the node and the rejection's meaning; logs in, and returns new auth headers."""
 
 
 def parse_response(
@@ -123,15 +121,15 @@ class _NodePoller:
     def reset_status_parser(self) -> None:
         self._reader = self._system.status_reader()
 
-    def _set_auth_headers(self, identity: Mapping[str, str]) -> None:
-        self._auth_headers = identity
+    def _set_auth_headers(self, headers: Mapping[str, str]) -> None:
+        self._auth_headers = headers
         self._requests: dict[tuple[str, bytes | None], httpx.Request] = {}
 
-    async def _send(self, asked: Request) -> tuple[int, bytes]:
-        if (request := self._requests.get(asked[1:3])) is None:
-            headers = {**self._auth_headers, **asked.headers, "Connection": "keep-alive"}
-            request = httpx.Request(asked.method, self._node + asked.path, content=asked.body, headers=headers)
-            self._requests[asked[1:3]] = request
+    async def _send(self, template: Request) -> tuple[int, bytes]:
+        if (request := self._requests.get(template[1:3])) is None:
+            headers = {**self._auth_headers, **template.headers, "Connection": "keep-alive"}
+            request = httpx.Request(template.method, self._node + template.path, content=template.body, headers=headers)
+            self._requests[template[1:3]] = request
         limit_s, began = (
             self._deadline_s * (1 + MAX_HANDSHAKE_ROUND_TRIPS * (self._slow_to_connect and not self._connected)),
             self._clock(),
@@ -243,7 +241,7 @@ class Poller:
         for place, node in enumerate(self._nodes):
             if node not in self._wake_events:
                 self._wake_events[node] = asyncio.Event()
-                self._tasks.append(asyncio.create_task(self._watch(node, place), name=f"poll {node}"))
+                self._tasks.append(asyncio.create_task(self._poll_forever(node, place), name=f"poll {node}"))
 
     def skip(self, node: str) -> None:
         """Skip this node's next scheduled poll."""
@@ -283,7 +281,7 @@ class Poller:
                 {"message": f"what listens to the polls of {poll.node} failed", "exception": error}
             )
 
-    async def _watch(self, node: str, place: int) -> None:
+    async def _poll_forever(self, node: str, node_index: int) -> None:
         loop = asyncio.get_running_loop()
         poller = _NodePoller(
             node, self._clock, self._deadline_s, self._tls, self._system, self._identify, self._protocol
@@ -297,7 +295,7 @@ class Poller:
                 self._wake_events[node].clear()
                 present, poll_s = self._grid_start, self._poll_s
                 stagger_s = 0.0 if self.together else min(STAGGER_S, poll_s / len(self._nodes))
-                first = present + place * stagger_s
+                first = present + node_index * stagger_s
                 # a new grid begins with a poll
                 slot = 0 if present != grid else max(slot + 1, ceil((loop.time() - first) / poll_s))
                 if await self._sleep_until(node, first + slot * poll_s):

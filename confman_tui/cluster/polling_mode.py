@@ -14,7 +14,6 @@ from confman_tui.cluster.states import FAILED_STATES, HEALTHY_STATES, ClusterVie
 DEFAULT_POLL_S = 0.25
 DEFAULT_FAST_POLL_S = 0.05
 DEADLINE_S = 0.39
-"""The default timeout of a poll."""
 PROBE_TIMEOUT_S = 2.0
 PROBE_IDLE_S = 1.0
 """The interval between probe writes in normal mode, while no run is in progress."""
@@ -30,10 +29,8 @@ LATE_FIRST_WRITE_S = 1.0
 
 
 def late_write_s(p99_s: float | None) -> float:
-    """Return how long a write may be in flight before that is a sign of trouble.
-
-    A fixed limit would keep a slow cluster in fast mode, whose probe writes slow down all writes.
-    """
+    """Return how long a write may be in flight before that is a sign of trouble. A fixed limit would keep a slow
+    cluster in fast mode, whose probe writes slow down all writes."""
     return LATE_FIRST_WRITE_S if p99_s is None else max(LATE_WRITE_S, LATE_WRITE_P99_FACTOR * p99_s)
 
 
@@ -53,10 +50,8 @@ class WatchPace:
         return min(self.poll_s, self.poll_alert_s) if fast else self.poll_s
 
     def probes_every(self, fast: bool, running: bool) -> float:
-        """Return the seconds without a write after which the probe writes; 0: never.
-
-        During a run, the load's own writes show whether writing works, and probe writes would slow down its reads.
-        """
+        """Return the seconds without a write after which the probe writes; 0: never. During a run (``running``), the
+        load's own writes show whether writing works, and probe writes would slow down its reads."""
         if self.probe_s is not None:
             return self.probe_s
         if fast:
@@ -85,13 +80,13 @@ class WatchUse:
             scrapes=self.scrapes - before.scrapes,
         )
 
-    def plus(self, more: WatchUse) -> WatchUse:
+    def plus(self, other: WatchUse) -> WatchUse:
         return replace(
             self,
-            polls=self.polls + more.polls,
-            probe_writes=self.probe_writes + more.probe_writes,
-            alert_s=self.alert_s + more.alert_s,
-            scrapes=self.scrapes + more.scrapes,
+            polls=self.polls + other.polls,
+            probe_writes=self.probe_writes + other.probe_writes,
+            alert_s=self.alert_s + other.alert_s,
+            scrapes=self.scrapes + other.scrapes,
         )
 
 
@@ -134,10 +129,7 @@ class PollingMode:
         return self._last_poll_succeeded.get(node, True) and self.report_trouble(at, f"{node}: no answer yet")
 
     def tick(self, at: float, view: ClusterView, started: float, acknowledged: float) -> bool:
-        """End fast mode if the trouble is over, and return whether it ended.
-
-        ``started`` and ``acknowledged`` are the start times of the last write and the last acknowledged write; 0: none.
-        """
+        """End fast mode if the trouble is over, and return whether it ended. A start time is 0 without such a write."""
         if not self.fast:
             return False
         # Without any writes (the probe is off, the run only reads), there is none to wait for.

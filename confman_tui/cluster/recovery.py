@@ -18,9 +18,9 @@ MIN_WRITES_PER_MEASUREMENT = 10
 MAX_SPAN_S = 5.0
 
 
-def rate_before(history: AckHistory, outage: float, steady_since: float) -> float | None:
-    """Return the acknowledgements per second before time ``outage``; None without enough steady load."""
-    until = int(outage * BINS_PER_SECOND) / BINS_PER_SECOND
+def rate_before(history: AckHistory, outage_start: float, steady_since: float) -> float | None:
+    """Return the acknowledgements per second before time ``outage_start``; None without enough steady load."""
+    until = int(outage_start * BINS_PER_SECOND) / BINS_PER_SECOND
     start = ceil(max(until - BASELINE_S, steady_since) * BINS_PER_SECOND) / BINS_PER_SECOND
     if until - start < MIN_BASELINE_S - 1e-6:
         return None
@@ -33,12 +33,12 @@ def measuring_span_s(rate: float) -> float:
     return min(max(1.0, MIN_WRITES_PER_MEASUREMENT / rate), MAX_SPAN_S)
 
 
-def recovered_at(history: AckHistory, first_write: float, rate: float, known_until: float) -> float | None:
+def recovered_at(history: AckHistory, first_write_at: float, baseline_rate: float, known_until: float) -> float | None:
     """Return when throughput had recovered from an outage; None if not by ``known_until``."""
-    span = measuring_span_s(rate)
-    step = ceil(first_write * BINS_PER_SECOND) - 1
+    span = measuring_span_s(baseline_rate)
+    step = ceil(first_write_at * BINS_PER_SECOND) - 1
     while (at := step / BINS_PER_SECOND) + span <= known_until:
-        if history.count_between(at, at + span) >= RECOVERED_SHARE * rate * span:
-            return max(at, first_write)
+        if history.count_between(at, at + span) >= RECOVERED_SHARE * baseline_rate * span:
+            return max(at, first_write_at)
         step += 1
     return None

@@ -60,6 +60,7 @@ class Poll:
     own_name: str | None = None
     """The node's own address or ID, if it reports one, in the same form as ``leader``."""
     requests: int = 1
+    """The number of requests that the poll and its attached checks sent."""
     identity: tuple[str, ...] = ()
     """The IDs that tell the node's cluster from other clusters."""
     learner: bool = False
@@ -75,15 +76,15 @@ class Poll:
 
 
 class NodeState(StrEnum):
-    """A node's state according to its responses and those of the others."""
+    """A node's state according to its responses and the other nodes'. ``REFUSED`` means down: no connection."""
 
     UNKNOWN = "unknown"
     LEADER = "leader"
     """Says that it leads in the highest term seen, so it serves writes."""
     ELECTED = "elected"
-    """Names itself as leader but does not say that it leads, so it does not serve yet."""
+    """Reports its own address as the leader's, but not yet the leader role, so it does not serve yet."""
     FORMER_LEADER = "former_leader"
-    """Still names itself as leader for a moment after it was replaced or stepped down."""
+    """Still reports its own address as the leader's, just after it was replaced or stepped down."""
     FOLLOWER = "follower"
     LEARNER = "learner"
     """Follows a leader, but has no vote and refuses clients' requests."""
@@ -100,6 +101,7 @@ class NodeState(StrEnum):
     SILENT = "silent"
     """Accepts connections but does not respond."""
     NOT_CONFMAN = "not_confman"
+    """Not recognised as a node of the expected system and cluster, or its certificate is not trusted."""
     WRONG = "wrong"
     """Responds in the system's format with impossible values, or fails in any other way."""
 
@@ -149,7 +151,7 @@ STATE_TEXT: dict[NodeState, str] = {
 
 @dataclass(frozen=True, slots=True)
 class NodeView:
-    """One node, as of the last poll that counted."""
+    """One node's state as of its last accepted poll. ``since`` is when it entered that state."""
 
     node: str
     state: NodeState = NodeState.UNKNOWN
@@ -173,8 +175,8 @@ class ClusterView:
     at: float
     nodes: tuple[NodeView, ...]
     leader: str | None = None
-    """The node that leads (says so, in the highest term seen), or None. It may be one that only its followers reach,
-    and an unlisted one appears as its `Member.label`: send requests to `write_endpoint`."""
+    """The node that claims to lead in the highest term seen, or None. It may be reachable only by its followers, or
+    have no endpoint and appear as its `Member.label`: send requests to `write_endpoint`."""
     term: int | None = None
     leader_since: float | None = None
     known_membership: Membership | None = None
@@ -199,7 +201,7 @@ class ClusterView:
 
     @property
     def write_endpoint(self) -> str | None:
-        """Where to send a request for the leader: to itself or, if we can't reach it, to one of its followers."""
+        """Where to send a request for the leader: to the leader or, if that is unreachable, to a follower."""
         if not (self.leader_is_unlisted or self.leader_is_unreachable):
             return self.leader
         return next((url for url in self.ready if self.node(url).names_leader == self.leader), None)
@@ -252,7 +254,7 @@ class FactKind(StrEnum):
     LEADER_LOST = "leader_lost"
     TERM_ADVANCED = "term_advanced"
     ELECTED = "elected"
-    """A node names itself but does not serve yet."""
+    """A node is reported as the new leader, but does not serve yet."""
     LEADER_SERVING = "leader_serving"
     ALL_AGREE = "all_agree"
     FOLLOWS_DEAD_LEADER = "follows_dead_leader"
@@ -266,11 +268,11 @@ class FactKind(StrEnum):
     NODE_DOWN = "node_down"
     NOT_ANSWERING = "not_answering"
     NODE_WRONG = "node_wrong"
-    """It responds, but not like the expected system."""
+    """A node responds, but not like the expected system."""
     NODE_BACK = "node_back"
     MEMBER_ADDED = "member_added"
     MEMBER_UPDATED = "member_updated"
-    """Its name or address changed, as when a new etcd member first starts."""
+    """A member's name or address changed, as when a new etcd member first starts."""
     MEMBER_PROMOTED = "member_promoted"
     MEMBER_DEMOTED = "member_demoted"
     MEMBER_REMOVED = "member_removed"
@@ -284,15 +286,15 @@ class FactKind(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Fact:
-    """One change of the cluster."""
+    """An observed change in the cluster, such as a lost leader or a new term."""
 
     kind: FactKind
     at: float
-    """When the poll was sent that showed it."""
+    """When the poll that showed the change was sent."""
     node: str | None = None
     term: int | None = None
     detail: str = ""
     uncertainty_s: float = 0.0
     """How many seconds earlier it may have happened: the time since the node's previous poll."""
     seen: float = 0.0
-    """When the response that showed it came."""
+    """When that poll's response arrived."""

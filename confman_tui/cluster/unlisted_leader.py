@@ -1,4 +1,4 @@
-"""Recognizes a leader that can't be polled by what its followers say. No I/O."""
+"""Recognises a leader that can't be polled, from its followers' responses. No I/O."""
 
 from __future__ import annotations
 

@@ -45,9 +45,9 @@ class ViewMachine:
         self._facts: list[Fact] = []
         self.changed = False
         """Whether the last poll changed the leader, a term or a state; latencies don't count."""
-        self._last_visible_state = self._visible_state()
+        self._last_visible_state = self._change_detection_key()
 
-    def _visible_state(self) -> tuple[object, ...]:
+    def _change_detection_key(self) -> tuple[object, ...]:
         known = self._record
         views = (node.view for node in known.nodes.values())
         return known.membership, known.leader, known.term, *((view.state, view.term) for view in views)
@@ -112,16 +112,16 @@ class ViewMachine:
         if known.update_leader(node, poll):
             if leader is not None:
                 since_good = poll.sent - last_good if last_good is not None else 0.0
-                why = self._why_lost(known.nodes[leader]) if leader in known.nodes else "no endpoint follows it"
+                why = self._loss_reason(known.nodes[leader]) if leader in known.nodes else "no endpoint follows it"
                 self._emit(FactKind.LEADER_LOST, poll, max(0.0, since_good), leader, leader_term, why)
             if known.leader is not None:
                 self._emit(FactKind.LEADER_SERVING, poll, uncertainty_s, known.leader, known.leader_term)
         self._update_states(node, poll, uncertainty_s)
         self._note_elected(node, poll, uncertainty_s)
-        self._note_claims(node, poll, uncertainty_s)
+        self._note_conflicting_claims(node, poll, uncertainty_s)
         self._note_agreement(poll, uncertainty_s)
         self._note_unconfigured_leader(poll)
-        before, self._last_visible_state = self._last_visible_state, self._visible_state()
+        before, self._last_visible_state = self._last_visible_state, self._change_detection_key()
         self.changed = self._last_visible_state != before
         return tuple(self._facts)
 
@@ -131,7 +131,7 @@ class ViewMachine:
         term = None if term == -1 or not self._has_terms else term  # a client agent reports none
         self._facts.append(Fact(kind, poll.sent, node, term, detail, uncertainty_s, poll.answered))
 
-    def _name(self, node: str | None) -> str:
+    def _display_name(self, node: str | None) -> str:
         return "nobody" if node is None else self._short_names.get(node, node)
 
     def _note_response(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
@@ -154,7 +154,7 @@ class ViewMachine:
         if fact is not None and fact is not _FAILURE_FACTS.get(before):
             self._emit(fact, poll, uncertainty_s, node.url, node.view.term, poll.detail)
 
-    def _why_lost(self, node: NodeRecord) -> str:
+    def _loss_reason(self, node: NodeRecord) -> str:
         poll, known = node.poll, self._record
         if poll is None or poll.kind is not PollKind.ANSWER:
             return poll.detail if poll is not None else ""
@@ -169,23 +169,23 @@ class ViewMachine:
         return (
             "stepped down, still names itself"
             if node.named_leader == node.url
-            else f"follows {self._name(node.named_leader)}"
+            else f"follows {self._display_name(node.named_leader)}"
         )
 
-    def _update_states(self, polled: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
+    def _update_states(self, polled_node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
         known = self._record
-        if known.leads_or_is_elected(polled):
-            polled.not_leading_since = None
-        elif polled.not_leading_since is None or polled.not_leading_since > poll.sent:
-            polled.not_leading_since = poll.sent
+        if known.leads_or_is_elected(polled_node):
+            polled_node.not_leading_since = None
+        elif polled_node.not_leading_since is None or polled_node.not_leading_since > poll.sent:
+            polled_node.not_leading_since = poll.sent
         for node in known.nodes.values():
             state = known.state(node)
             if state is node.view.state:
                 continue
             before, node.view = node.view.state, replace(node.view, state=state, since=poll.sent)
-            own = uncertainty_s if node is polled else 0.0
+            own = uncertainty_s if node is polled_node else 0.0
             if state is NodeState.FOLLOWER_OF_DEAD:
-                names = f"still names {self._name(node.named_leader)}"
+                names = f"still names {self._display_name(node.named_leader)}"
                 self._emit(FactKind.FOLLOWS_DEAD_LEADER, poll, own, node.url, node.term, names)
             elif state is NodeState.FORMER_LEADER and before is not NodeState.LEADER:
                 # a node that led until now was already reported as lost
@@ -208,22 +208,22 @@ class ViewMachine:
             polled = named.poll is not None and named.view.state not in FAILED_STATES
             if named.url == known.last_leader or not polled or not node.ready:
                 return
-            how = f"named by {self._name(node.url)}"
+            how = f"named by {self._display_name(node.url)}"
         self._reported_elections.add((named.url, term))
         self._emit(FactKind.ELECTED, poll, uncertainty_s, named.url, term, how)
 
-    def _note_claims(self, polled: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
-        """Emit facts for nodes that claim to lead but don't: two in the same term, or one of an older term."""
+    def _note_conflicting_claims(self, polled_node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
+        """Emit a fact for each node that falsely claims to lead, in the leader's term or in an older term."""
         known = self._record
         for node in known.nodes.values():
             if node.view.state is not NodeState.STALE_LEADER or node.poll is None:
                 self._reported_stale_leaders.discard(node.url)
                 continue
-            own = uncertainty_s if node is polled else 0.0
+            own = uncertainty_s if node is polled_node else 0.0
             if known.leader is not None and node.term == known.leader_term and self._has_terms:
                 if (node.url, node.term) not in self._reported_split_claims:
                     self._reported_split_claims.add((node.url, node.term))
-                    other = f"{self._name(known.leader)} leads this term"
+                    other = f"{self._display_name(known.leader)} leads this term"
                     self._emit(FactKind.SPLIT_CLAIM, poll, own, node.url, node.term, other)
                 self._reported_stale_leaders.add(node.url)
             elif node.url not in self._reported_stale_leaders:

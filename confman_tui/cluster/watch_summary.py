@@ -36,33 +36,33 @@ class WatchSummary:
         clone.health = self.health.copy()
         return clone
 
-    def take(self, news: ClusterView | Fact | Election) -> None:
-        match news:
-            case ClusterView(leader=None) if any(node.state is NodeState.UNKNOWN for node in news.nodes):
+    def take(self, update: ClusterView | Fact | Election) -> None:
+        match update:
+            case ClusterView(leader=None) if any(node.state is NodeState.UNKNOWN for node in update.nodes):
                 pass  # the leader may not have been polled yet
-            case ClusterView(leader=None) if not self.leader_ever_seen and _names_unlisted_leader(news):
+            case ClusterView(leader=None) if not self.leader_ever_seen and _reports_leader_without_endpoint(update):
                 pass  # the next poll confirms it
             case ClusterView(leader=None) if self._leaderless_since is None:
                 led = self.view.leader if self.view is not None else None
-                lost = (node.since for node in news.nodes if node.node == led and node.state is not NodeState.LEADER)
-                self._leaderless_since = next(lost, None) or news.at
+                lost = (node.since for node in update.nodes if node.node == led and node.state is not NodeState.LEADER)
+                self._leaderless_since = next(lost, None) or update.at
             case ClusterView(leader=str()) if self._leaderless_since is not None:
-                seconds = max(0.0, (news.leader_since or news.at) - self._leaderless_since)
+                seconds = max(0.0, (update.leader_since or update.at) - self._leaderless_since)
                 self._leaderless_since = None  # first, so that Prometheus' thread never counts this period twice
                 self._past_leaderless_s, self.longest_leaderless_s = (
                     self._past_leaderless_s + seconds,
                     max(self.longest_leaderless_s, seconds),
                 )
             case Fact(kind) if kind.changes_membership:
-                self.member_changes = (*self.member_changes, news)[-MAX_MEMBER_CHANGES:]
-            case Election() if not news.stalled:
-                self.causes[news.origin] = news.cause or ElectionCause.UNKNOWN
+                self.member_changes = (*self.member_changes, update)[-MAX_MEMBER_CHANGES:]
+            case Election() if not update.stalled:
+                self.causes[update.origin] = update.cause or ElectionCause.UNKNOWN
                 self.last_spurious_evidence = (
-                    news.evidence if news.cause is ElectionCause.SPURIOUS else self.last_spurious_evidence
+                    update.evidence if update.cause is ElectionCause.SPURIOUS else self.last_spurious_evidence
                 )
-        if isinstance(news, ClusterView):
-            self.began, self.view = self.began or news.at, news
-            self.leader_ever_seen |= news.leader is not None
+        if isinstance(update, ClusterView):
+            self.began, self.view = self.began or update.at, update
+            self.leader_ever_seen |= update.leader is not None
 
     @property
     def elections(self) -> Mapping[ElectionCause, int]:
@@ -79,5 +79,5 @@ class WatchSummary:
         return {node.node: node.state not in NO_RESPONSE_STATES for node in self.view.present} if self.view else {}
 
 
-def _names_unlisted_leader(view: ClusterView) -> bool:
+def _reports_leader_without_endpoint(view: ClusterView) -> bool:
     return any(node.ready and node.names_leader and "://" not in node.names_leader for node in view.nodes)

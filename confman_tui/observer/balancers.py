@@ -17,8 +17,7 @@ restarted pods may have swapped their addresses."""
 
 
 class BalancerDetector:
-    """Detects that an endpoint is a load balancer, gateway or proxy because different members respond at it, and marks
-    its polls as coming from a proxy."""
+    """Detects load balancers (endpoints at which different members respond), and marks their polls as a proxy's."""
 
     def __init__(self, membership: Membership) -> None:
         self.endpoints = set(membership.balancers)
@@ -28,7 +27,7 @@ class BalancerDetector:
         self._recent_polls: dict[tuple[str, str], Poll] = {}
 
     def filter_poll(self, poll: Poll, membership: Membership) -> Poll:
-        """Return a balancer's poll with the best recent report of the leader, and any other poll unchanged."""
+        """Return a balancer's poll with the leader replaced by the best recent report; other polls are unchanged."""
         responder, node = poll.own_name, poll.node
         if responder is None or poll.proxy:
             return poll

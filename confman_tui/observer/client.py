@@ -59,12 +59,12 @@ class Observer:
     """Starts, controls and restarts the observer's process. Used on the event loop that starts it."""
 
     polls = 0
-    """The number of poll requests so far; `probe_writes` and `scrapes` count likewise."""
+    """The number of poll requests sent so far. `probe_writes` and `scrapes` are running counts too."""
     probe_writes = 0
     scrapes = 0
     polling_fast = False
     run_probe_s = 0.0
-    """Seconds between probe writes during the next run if it reports no writes of its own; 0 for none."""
+    """Seconds between probe writes during the next run, if that run reports no writes itself; 0 for no probe."""
     _probing = _logging_writes = _closed = _began = False
     _fast_since = _fast_total_s = _logging_since = _spawned_at = 0.0
     _crash_error = _registers_run_id = ""
@@ -179,7 +179,7 @@ class Observer:
         # Registers are not started again: the new process would repeat values that the old one wrote.
 
     async def stop(self) -> None:
-        """End the process; no callback comes after it."""
+        """End the process; no callback is called afterwards."""
         self._closed = True
         if self._restarting is not None:
             self._restarting.cancel()
@@ -237,7 +237,7 @@ class Observer:
         self._send(SetWriteLogging(enabled, self.run_probe_s))
 
     async def stop_probe(self, within_s: float | None = None) -> None:
-        """Stop the probe, and wait for its writes in flight until their deadline or for ``within_s`` seconds."""
+        """Stop the probe, and wait for its writes in flight until they time out, or for at most ``within_s``."""
         if not self._probing or self._pipe is None:
             return
         self._probing = False
@@ -248,7 +248,7 @@ class Observer:
                 await self._probe_stopped.wait()
 
     def is_retired_probe_key(self, key: str) -> bool:
-        """Return whether this session's probe made the key and, between runs, no longer writes it."""
+        """Return whether the key is one of this session's probe keys, other than the key written between runs."""
         present = self._run_ids[-1] if self._run_ids else ""
         return any(key.startswith(key_prefix(run_id)) for run_id in self._run_ids) and key != idle_key(present)
 

@@ -1,5 +1,4 @@
-"""Checks that each member serves a linearizable read, and whether a member whose status poll timed out still responds
-to other requests."""
+"""Checks that each member serves a linearizable read, and whether it still responds when its status poll times out."""
 
 from __future__ import annotations
 
@@ -31,8 +30,6 @@ _NO_CHECK: Final = MemberCheck()
 
 @dataclass(slots=True)
 class _EndpointChecks:
-    """The state of one endpoint's checks."""
-
     latest: MemberCheck = _NO_CHECK
     began: float = -inf
     ended: float = -inf
@@ -44,18 +41,18 @@ class _EndpointChecks:
 
 
 class MemberChecker:
-    """Starts a check when a poll finds it due, and attaches the result to the following polls."""
+    """Checks members with a linearizable read when due, and attaches each result to the node's following polls."""
 
     def __init__(
         self,
-        health: Signs,
+        health_checks: Signs,
         transport: LightTransport,
         clock: Clock,
         poll_timeout_s: float,
         client: ClusterClient | None = None,
     ) -> None:
         self._client = client
-        self._health_check_requests = health
+        self._health_check_requests = health_checks
         self._transport = transport
         self._clock = clock
         self._timeout_s = max(TIMEOUT_S, poll_timeout_s)
@@ -88,12 +85,12 @@ class MemberChecker:
         await asyncio.gather(*tasks, return_exceptions=True)
         await self._transport.aclose()
 
-    async def _check(self, node: str, silent: bool) -> None:
+    async def _check(self, node: str, poll_timed_out: bool) -> None:
         checks, health = self._checks[node], self._health_check_requests
-        check = (silent and health.serves_without_status) or health.serves
+        check = (poll_timed_out and health.serves_without_status) or health.serves
         serve_check = asyncio.create_task(self._send_check(node, check))
         try:
-            if not silent or (health.responds is not None and await self._send_check(node, health.responds)):
+            if not poll_timed_out or (health.responds is not None and await self._send_check(node, health.responds)):
                 checks.latest = replace(checks.latest, responded_at=checks.began)
             serves = await serve_check
             responded_at = checks.began if serves else checks.latest.responded_at
@@ -103,8 +100,7 @@ class MemberChecker:
             checks.task = None
 
     async def _send_check(self, node: str, check: Sign) -> bool | None:
-        """Return whether the check passes, or None if that is unknown: the connection broke, or the timeout came while
-        this process was paused."""
+        """Return whether the check passes; None if the connection broke, or this process was paused at the timeout."""
         check_request, began = check.request, self._clock()
         self._checks[node].requests += 1
         request = httpx.Request(

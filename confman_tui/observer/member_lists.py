@@ -17,8 +17,7 @@ READ_INTERVAL_S: Final = 1.0
 
 
 class MemberLists:
-    """Requests a member's list of voters when a poll shows that this is due, and attaches the list to that member's
-    later polls."""
+    """Requests each member's list of voters when due, and attaches the list to that member's later polls."""
 
     def __init__(self, client: ClusterClient) -> None:
         self._client = client
@@ -39,7 +38,9 @@ class MemberLists:
         listed = self._voters_by_node.get(node, ListedVoters())
         due = node not in self._read_tasks and poll.sent - (listed.at or -inf) >= READ_INTERVAL_S
         if due and (not listed.at or self._members_disagree(membership)):
-            self._read_tasks[node] = asyncio.create_task(self._read(node, poll.sent), name=f"member list of {node}")
+            self._read_tasks[node] = asyncio.create_task(
+                self._read_voters(node, poll.sent), name=f"member list of {node}"
+            )
             return replace(poll, listed=listed, requests=poll.requests + 1)
         return replace(poll, listed=listed)
 
@@ -54,7 +55,7 @@ class MemberLists:
         lists = [set(listed.raft_ids) for listed in self._voters_by_node.values() if listed.raft_ids]
         return len(set(self._leaders.values())) > 1 or any(listed != voters for listed in lists)
 
-    async def _read(self, node: str, at: float) -> None:
+    async def _read_voters(self, node: str, at: float) -> None:
         try:
             async with asyncio.timeout(TIMEOUT_S):
                 listed = await self._client.members(node)

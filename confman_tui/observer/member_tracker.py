@@ -20,8 +20,7 @@ MIN_READ_INTERVAL_S = 1.0
 MIN_POLLS_PER_READ = 4
 """The member list is read at most once in this many polls of a node."""
 UNREADABLE_LIST_RETRY_S = 30.0
-"""The time between attempts while the member list has never been readable. It is long because a server may log each
-denied request."""
+"""The retry interval while the member list has never been readable. Long, because servers may log each denial."""
 
 
 class MemberTracker:

@@ -19,12 +19,12 @@ from confman_tui.systems.interface import Access
 
 @dataclass(frozen=True, slots=True)
 class ObserverOptions:
-    """The observer's settings: the first message to it."""
+    """The first message to the observer: its settings. ``pace`` holds the intervals of polls and probe writes,
+    ``registers`` the rates of the consistency check's workload; ``metrics`` turns scraping on."""
 
     nodes: tuple[str, ...]
     api_key: str = field(repr=False)
     pace: WatchPace
-    """The intervals and timeouts of polling and probing."""
     run_id: str = ""
     """Distinguishes this observer's probe keys from any other's. `Observer` sets this and the next two fields."""
     clock_offset: float = 0.0
@@ -39,7 +39,7 @@ class ObserverOptions:
     membership: Membership | None = None
     """The membership as last read, with ``nodes`` as its endpoints; None: ``nodes`` are the voters."""
     discover: bool = False
-    """Whether members that join get an endpoint."""
+    """Whether to poll members that join later, at their advertised URLs."""
 
 
 # -- to the observer
@@ -54,8 +54,7 @@ class StopProbe(msgspec.Struct, frozen=True, tag=True):
 
 
 class SetWriteLogging(msgspec.Struct, frozen=True, tag=True):
-    """Set whether probe writes get unique keys and go into the write log, as they do during a run. ``booking`` is True
-    to turn this on."""
+    """Set whether probe writes get unique keys and go into the write log, as they do during a run."""
 
     booking: bool
     probe_s: float = 0.0
@@ -93,8 +92,7 @@ class EndRecoveryTracking(msgspec.Struct, frozen=True, tag=True):
 
 
 class ScrapeAll(msgspec.Struct, frozen=True, tag=True):
-    """Scrape each node's metrics now. It is sent at a run's start and end, so that the node metrics cover the whole
-    run."""
+    """Scrape each node's metrics now. Sent at a run's start and end, so that the metrics cover the whole run."""
 
 
 ToObserver = (
@@ -122,7 +120,7 @@ class NodePolled(msgspec.Struct, frozen=True, tag=True):
 
 
 class MembersRead(msgspec.Struct, frozen=True, tag=True):
-    """The member list was requested."""
+    """The result of a request for the member list."""
 
     membership: Membership | None
     """None unless the membership has changed."""
@@ -136,7 +134,7 @@ class NodeScraped(msgspec.Struct, frozen=True, tag=True):
 
 
 class ModeChanged(msgspec.Struct, frozen=True, tag=True):
-    """Polling became fast (``alert``) or slow."""
+    """Polling switched to fast or to normal mode."""
 
     alert: bool
     at: float

@@ -127,7 +127,7 @@ class ObserverService:
         )
         others = self._view_machine.names.aliases
         self._client.set_aliases(others)
-        self._registers = RegisterWorkloads(options, self._write_candidates, self._outbox, self._clock, tls, others)
+        self._registers = RegisterWorkloads(options, self._write_target_nodes, self._outbox, self._clock, tls, others)
         self._probe = WriteProbe(
             self._client,
             self._probe_write_reporter,
@@ -191,7 +191,7 @@ class ObserverService:
         await self._registers.stop_recovery_tracking()
         await self._client.aclose()
 
-    def _write_candidates(self) -> Sequence[str]:
+    def _write_target_nodes(self) -> Sequence[str]:
         view = self._view_machine.view(self._clock())
         return (view.write_endpoint,) if view.write_endpoint else self._serving_endpoints()
 
@@ -283,17 +283,16 @@ class ObserverService:
 
 
 def _set_batch_scheduling(enabled: bool) -> None:
-    """Let polls wait for a free core instead of taking one from the load or a node, or undo that. Linux's batch class
-    never pre-empts on wake-up; see sched(7)."""
+    """Switch Linux's SCHED_BATCH on or off. With it, polls wait for a free core instead of pre-empting the load."""
     with suppress(AttributeError, OSError):  # not available outside Linux, or not allowed
         os.sched_setscheduler(0, os.SCHED_BATCH if enabled else os.SCHED_OTHER, os.sched_param(0))
 
 
-async def serve(options: ObserverOptions, sink: int) -> None:
-    """Poll and probe until the standard input ends; messages go to the file descriptor ``sink``."""
+async def serve(options: ObserverOptions, output_fd: int) -> None:
+    """Poll and probe until the standard input ends; messages to the program are written to ``output_fd``."""
     inbox: asyncio.Queue[ToObserver | None] = asyncio.Queue()
     loop = asyncio.get_running_loop()
-    pipe = MessagePipe(loop, STDIN, sink, ToObserver, inbox.put_nowait, lambda: inbox.put_nowait(None))
+    pipe = MessagePipe(loop, STDIN, output_fd, ToObserver, inbox.put_nowait, lambda: inbox.put_nowait(None))
     service = ObserverService(options, pipe.send)
     service.start()
     handlers: set[asyncio.Task[None]] = set()

@@ -1,5 +1,4 @@
-"""Runs the register workloads, which write and read a few keys to check consistency, in the observer's process. Each
-has its own client and reports its operations."""
+"""Runs, in the observer's process, the workloads that write and read a few keys (registers) to check consistency."""
 
 from __future__ import annotations
 
@@ -20,25 +19,25 @@ _RUN_WORKLOAD_NAME = ""
 
 
 class RegisterWorkloads:
-    """Starts and stops register workloads: the run's, which reads from all nodes, and one for each recovering node."""
+    """Starts and stops register workloads: one per run, reading from all nodes, and one per recovering node."""
 
     def __init__(
         self,
         options: ObserverOptions,
-        writers_nodes: Callable[[], Sequence[str]],
+        write_targets: Callable[[], Sequence[str]],
         outbox: Outbox,
         clock: Clock,
         tls: ssl.SSLContext | None,
-        others: Mapping[str, str],
+        node_aliases: Mapping[str, str],
     ) -> None:
-        """``writers_nodes`` returns at least one node to write to, the best first. With ``tls`` None, no certificate is
-        accepted. ``others`` maps aliases to nodes, and may keep growing."""
+        """``write_targets`` returns at least one node to write to, the best first. With ``tls`` None, no certificate is
+        accepted. ``node_aliases`` maps aliases to nodes, and may keep growing."""
         self._options = options
-        self._write_candidates = writers_nodes
+        self._write_candidates = write_targets
         self._outbox = outbox
         self._clock = clock
         self._tls = tls
-        self._node_aliases = others
+        self._node_aliases = node_aliases
         self._running: dict[str, tuple[RegisterWorkload, ClusterClient]] = {}
 
     async def start(self, run_id: str, nodes: Sequence[str], *, fast: bool) -> None:

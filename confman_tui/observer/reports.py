@@ -56,10 +56,12 @@ class Outbox:
 class ProbeWriteReporter:
     """The probe's `OperationSink`: reports its writes to the program, and notices failed or stalled writes."""
 
-    def __init__(self, outbox: Outbox, load: SharedWriteTimes, clock: Clock, on_trouble: Callable[[str], None]) -> None:
-        """``load`` has the times of the load's writes. ``on_trouble`` is called when a probe write fails or stalls."""
+    def __init__(
+        self, outbox: Outbox, load_write_times: SharedWriteTimes, clock: Clock, on_trouble: Callable[[str], None]
+    ) -> None:
+        """``on_trouble`` gets a reason when a probe write fails or stalls."""
         self._outbox = outbox
-        self._load_write_times = load
+        self._load_write_times = load_write_times
         self._clock = clock
         self._on_trouble = on_trouble
         self._last_start = 0.0
@@ -77,8 +79,7 @@ class ProbeWriteReporter:
 
     def last_effective_start(self) -> float | None:
         """Return when the latest write of the probe or the load started, or None. The load's writes are ignored while
-        none is acknowledged: users that keep trying a dead leader must not keep the probe from finding the new
-        leader."""
+        none is acknowledged: users that retry a dead leader must not stop the probe from finding the new leader."""
         load_succeeds = self._clock() - self._load_write_times.acknowledged < MAX_ACKNOWLEDGEMENT_AGE_S
         return max(self._last_start, self._load_write_times.started if load_succeeds else 0.0) or None
 

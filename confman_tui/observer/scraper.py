@@ -31,7 +31,7 @@ TIMEOUT_S: Final = 1.0
 
 
 class _NoMetricsError(Exception):
-    """The node's response has no metrics; the message continues a sentence that starts with the node's name."""
+    """The node's response has no metrics. The message follows the node's name; ``hint`` says how to enable them."""
 
     def __init__(self, text: str, hint: str = "") -> None:
         super().__init__(text)
@@ -42,12 +42,12 @@ class _NodeScraper:
     """Scrapes one node, each time over a new connection, since servers close connections that are idle for seconds."""
 
     def __init__(
-        self, node: str, clock: Clock, tls: ssl.SSLContext, metrics: Metrics, identity: Mapping[str, str]
+        self, node: str, clock: Clock, tls: ssl.SSLContext, metrics: Metrics, auth_headers: Mapping[str, str]
     ) -> None:
         self.node = node
         self._metrics = metrics
         self._health = HealthReader(metrics)
-        self._identity = identity
+        self._identity = auth_headers
         self._headers = {"Accept": "text/plain", "Accept-Encoding": "identity", "Connection": "close"}
         self.busy = False
         self._clock = clock
@@ -114,8 +114,7 @@ class Scraper:
         metrics: Metrics,
         identity: Mapping[str, str] | None = None,
     ) -> None:
-        """``report`` gets each scrape and must return at once. With ``tls`` None, no certificate is accepted.
-        ``identity`` holds the headers with the API key, for nodes that require it."""
+        """``report`` gets each scrape and must return at once. With ``tls`` None, no certificate is accepted."""
         tls = tls if tls is not None else plain_context()
         self._scraper_for: Callable[[str], _NodeScraper] = lambda node: _NodeScraper(
             node, clock, tls, metrics, identity or {}

@@ -32,7 +32,7 @@ class StreamOptions:
 
 
 class UseMembers(msgspec.Struct, frozen=True, tag=True):
-    """Tells the stream process which members are ready now."""
+    """Gives the stream process the endpoints of the members that are ready now."""
 
     members: tuple[str, ...]
 
@@ -49,4 +49,4 @@ class StreamReport(msgspec.Struct, frozen=True):
     ready: bool = False
     """Whether all watches were opened and all leases granted."""
     error: str = ""
-    """Why the process gives up."""
+    """The error that ends the process; empty while it works."""

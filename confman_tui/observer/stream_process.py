@@ -26,13 +26,12 @@ from confman_tui.workloads.streams.watchers import WRITERS, Watchers
 
 _REPORT_EVERY_S = 0.25
 _START_STALL_TIMEOUT_S = 20.0
-"""Start-up fails after this long without a new watch event or lease grant. This is longer than a Consul election
-takes."""
+"""Start-up fails after this long without a watch event or lease grant. A Consul election takes less time."""
 
 
 class _StreamRunner:
-    def __init__(self, options: StreamOptions, sink: int) -> None:
-        self._options, self._report_fd = options, sink
+    def __init__(self, options: StreamOptions, report_fd: int) -> None:
+        self._options, self._report_fd = options, report_fd
         self._clock: Clock = lambda: options.clock_offset + time.monotonic()
         tls = context_for(options.members, options.tls)
         client = partial(
@@ -107,15 +106,15 @@ class _StreamRunner:
             self._ready and not self._finish.is_set() and self._clock() - self._last_sample_at > 1 - _REPORT_EVERY_S / 2
         )
         operations, self._operations = self._operations, []
-        send(self._report_fd, StreamReport(operations, self._sample(last) if due else None, self._ready))
+        send(self._report_fd, StreamReport(operations, self._take_metrics_sample(last) if due else None, self._ready))
 
-    def _sample(self, last: bool) -> StreamSample:
+    def _take_metrics_sample(self, is_final: bool) -> StreamSample:
         now, options, lost = self._clock(), self._options, self._lease_audit.lost
         sample = StreamSample(
             self._last_sample_at,
             now,
             self._max_event_latency_ms,
-            round(self._watch_times.longest_silence_s(0.0 if last else now), 3) if options.watchers else None,
+            round(self._watch_times.longest_silence_s(0.0 if is_final else now), 3) if options.watchers else None,
             self._max_renewal_latency_ms,
             self._lease_audit.alive(now) if options.leases else None,
             expired=sum(len(leases) for ending, leases in lost.items() if ending is not LeaseLoss.REVOKED),

@@ -21,7 +21,7 @@ CLIENT_CERTIFICATE = "the client certificate"
 _TIMEOUT_S = 2.0
 _PEM_CERTIFICATE_PATTERN = re.compile(rb"-BEGIN CERTIFICATE-+([^-]+)")
 _DER_VALIDITY_PATTERN = re.compile(rb"(?s)\x30.(?:\x17\x0d|\x18\x0f)\d+Z(?:\x17\x0d(\d{12})|\x18\x0f(\d{14}))Z")
-"""notBefore and notAfter in DER (RFC 5280, 4.1). The ``ssl`` module decodes only verified certificates."""
+"""Matches notBefore and notAfter in DER (RFC 5280, 4.1), since ``ssl`` decodes only verified certificates."""
 
 
 class Expiry(NamedTuple):
@@ -37,7 +37,7 @@ class Expiry(NamedTuple):
 
 
 async def read_expiries(nodes: Sequence[str], options: TlsOptions) -> list[Expiry]:
-    """Return the expiry of each certificate in use with these nodes that can be read. Nodes get only a handshake."""
+    """Return the expiry of each readable client, server and CA certificate. Nodes get only a TLS handshake."""
     nodes, found = [node for node in nodes if node.startswith("https:")], {}
     with suppress(OSError, ValueError, UsageError):  # the files may be replaced at this moment
         if not nodes:

@@ -26,12 +26,12 @@ class DetectedSystem:
 
 
 async def find_system(
-    nodes: Sequence[str], tls: ssl.SSLContext | None, among: Iterable[System] = SYSTEMS.values()
+    nodes: Sequence[str], tls: ssl.SSLContext | None, candidates: Iterable[System] = SYSTEMS.values()
 ) -> DetectedSystem | None:
     """Return the system of the first node that is recognised, or None if no node responds in time. Raise ClusterError
     if a node responds but runs no known system. No API key is sent."""
     foreign: dict[str, list[str]] = {}
-    systems = tuple(among)
+    systems = tuple(candidates)
     for system in systems:
         request, access = system.status_request, Access(SYSTEMS.reference_to(system))
         async with ClusterClient(
@@ -59,10 +59,10 @@ async def find_system(
 
 
 async def _detect_without_status(
-    nodes: Sequence[str], tls: ssl.SSLContext | None, among: Sequence[System]
+    nodes: Sequence[str], tls: ssl.SSLContext | None, candidates: Sequence[System]
 ) -> DetectedSystem | None:
     """Recognise a node by a request that needs no disk access, because a stalled disk makes the status request hang."""
-    for system, node in product(among, nodes):
+    for system, node in product(candidates, nodes):
         if (signs := signs_of(system)) is None or signs.responds is None:
             continue
         access = Access(SYSTEMS.reference_to(system))
@@ -75,8 +75,7 @@ async def _detect_without_status(
 
 
 async def _probe_version(client: ClusterClient, node: str) -> tuple[str, str | None, str]:
-    """Return the node, its version (empty if unreported, None if unrecognised), and the error text if another kind of
-    server responded."""
+    """Return (node, version, error if another kind of server responded). The version is None if unrecognised."""
     try:
         return node, (await client.status(node)).version, ""
     except UnreachableError:

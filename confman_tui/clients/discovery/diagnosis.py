@@ -96,9 +96,9 @@ def _diagnose_consul_port(node: str) -> Diagnosis | None:
 
 
 async def _diagnose_http(
-    node: str, context: ssl.SSLContext | None, version: _Response, expected: System | None
+    node: str, context: ssl.SSLContext | None, version_response: _Response, expected: System | None
 ) -> Diagnosis | None:
-    if version.status == 429 and b"concurrent connections" in version.body:
+    if version_response.status == 429 and b"concurrent connections" in version_response.body:
         return Diagnosis(f"{node} responds with 429: {_CONNECTION_LIMIT_MESSAGE}")
     responses = {}
     for system in SYSTEMS.values():
@@ -108,7 +108,7 @@ async def _diagnose_http(
                 return None
             assert expected is not None
             return Diagnosis(f"{node} is {system.facts.title}, not {expected.facts.title}: check --system and --nodes")
-    if found := re.search(rb'"etcdserver":\s*"([\w.+-]{1,30})"', version.body):
+    if found := re.search(rb'"etcdserver":\s*"([\w.+-]{1,30})"', version_response.body):
         return await _diagnose_etcd(node, context, f"etcd {found[1].decode()}", responses[ETCD])
     if b"\netcd_server_has_leader " in (await _send(node, context, Request("GET", ETCD.metrics.path))).body:
         return Diagnosis(f"{node} is the metrics port of an etcd: use its client port (2379 by default)")
@@ -120,17 +120,17 @@ async def _diagnose_http(
     return None
 
 
-async def _diagnose_etcd(node: str, context: ssl.SSLContext | None, etcd: str, status: _Response) -> Diagnosis:
+async def _diagnose_etcd(node: str, context: ssl.SSLContext | None, etcd_title: str, response: _Response) -> Diagnosis:
     if (await _send(node, context, Request("GET", "/raft/probing"))).status == 200:
-        return Diagnosis(f"{node} is the peer port of {etcd}: use its client port (2379 by default)")
-    if re.match(r"etcd (2|3\.[0-3])\.", etcd):
-        return Diagnosis(f"{node} is {etcd}; the oldest supported version is 3.4")
-    if status.status == 404:
+        return Diagnosis(f"{node} is the peer port of {etcd_title}: use its client port (2379 by default)")
+    if re.match(r"etcd (2|3\.[0-3])\.", etcd_title):
+        return Diagnosis(f"{node} is {etcd_title}; the oldest supported version is 3.4")
+    if response.status == 404:
         return Diagnosis(
-            f"{node} is {etcd} with its JSON gateway turned off: use --protocol grpc, or set enable-grpc-gateway"
+            f"{node} is {etcd_title} with its JSON gateway turned off: use --protocol grpc, or set enable-grpc-gateway"
         )
-    failing = f"{node} is {etcd}, but its JSON gateway returns {_format_response(status)}"
-    if context is not None and b"connection error" in status.body:
+    failing = f"{node} is {etcd_title}, but its JSON gateway returns {_format_response(response)}"
+    if context is not None and b"connection error" in response.body:
         return Diagnosis(f"{failing}: use --protocol grpc, or allow client authentication in the server's certificate")
     return Diagnosis(failing, False)
 
@@ -184,7 +184,7 @@ async def _send(node: str, context: ssl.SSLContext | None, request: Request) -> 
 
 
 def _is_complete(received: bytearray) -> bool:
-    """Return whether to stop reading: etcd's peer port can take seconds to close the connection."""
+    """Return whether the whole response has arrived. etcd's peer port can take seconds to close the connection."""
     head, blank, body = received.partition(b"\r\n\r\n")
     length = re.search(rb"(?i)\ncontent-length: *(\d{1,9})", head) if blank else None
     return len(received) >= MAX_METRICS_BYTES or (length is not None and len(body) >= int(length[1]))

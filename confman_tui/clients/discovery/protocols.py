@@ -26,7 +26,7 @@ class EtcdProtocolSupport:
     version: str | None = None
     """None if no endpoint responded as etcd; empty if the version needs a login."""
     lacking: dict[str, str] = field(default_factory=dict)
-    """For each protocol that is not served everywhere, an endpoint without it."""
+    """Maps each protocol that some endpoint does not serve to such an endpoint."""
 
 
 class _NotServedError(Exception):
@@ -48,7 +48,7 @@ async def etcd_protocols(nodes: Sequence[str], tls: ssl.SSLContext | None) -> Et
     return served
 
 
-async def _record_endpoint_protocols(node: str, tls: ssl.SSLContext | None, served: EtcdProtocolSupport) -> None:
+async def _record_endpoint_protocols(node: str, tls: ssl.SSLContext | None, support: EtcdProtocolSupport) -> None:
     async with _client(HTTP, tls) as http, _client(GRPC, tls) as grpc:
         version, lacking = None, {}
         for protocol, client in ((HTTP, http), (GRPC, grpc)):
@@ -61,8 +61,8 @@ async def _record_endpoint_protocols(node: str, tls: ssl.SSLContext | None, serv
         if version is not None and not (
             HTTP in lacking and (_UNSUPPORTED_ETCD_VERSION.match(version) or await _is_peer_port(http, node))
         ):
-            served.version = served.version or version
-            served.lacking |= lacking
+            support.version = support.version or version
+            support.lacking |= lacking
 
 
 def _client(protocol: str, tls: ssl.SSLContext | None) -> ClusterClient:

@@ -28,13 +28,13 @@ to_json: Final = msgspec.json.encode
 
 
 class Codec:
-    def __init__(self, name: str) -> None:
+    def __init__(self, message_name: str) -> None:
         # proto2 sends every field that was set: a comparison with revision 0 must not be left out
-        file = descriptor_pb2.FileDescriptorProto(name=name, syntax="proto2")
-        message = file.message_type.add(name=name)
+        file = descriptor_pb2.FileDescriptorProto(name=message_name, syntax="proto2")
+        message = file.message_type.add(name=message_name)
         self._from_json: dict[str, _Convert] = {}
         to_values: dict[str, _Convert] = {}
-        for number, key, declared in (row.split() for row in MESSAGES[name].split(",") if row):
+        for number, key, declared in (row.split() for row in MESSAGES[message_name].split(",") if row):
             kind = declared.removesuffix("[]")
             field = message.field.add(name=key, number=int(number), label=_Field.LABEL_OPTIONAL)
             if kind in MESSAGES:
@@ -47,7 +47,7 @@ class Codec:
             if kind != declared:
                 field.label, read, write = _Field.LABEL_REPEATED, _list_converter(read), _list_converter(write)
             self._from_json[key], to_values[key] = read, write
-        descriptor = _POOL.AddSerializedFile(file.SerializeToString()).message_types_by_name[name]
+        descriptor = _POOL.AddSerializedFile(file.SerializeToString()).message_types_by_name[message_name]
         self._message_class = message_factory.GetMessageClass(descriptor)
         self._to_json = {field: (field.name, to_values[field.name]) for field in descriptor.fields}
 
@@ -111,6 +111,7 @@ def complete_fields_size(data: bytearray) -> int:
 
 
 def _read_varint(data: bytearray, at: int) -> tuple[int, int]:
+    """Return the protobuf varint at offset ``at``, and the offset after it."""
     value = 0
     for place in range(10):
         value |= (data[at + place] & 127) << 7 * place

@@ -17,7 +17,7 @@ import hpack
 from confman_tui.clients.grpc.errors import InterruptedCallError, MalformedError, NotProcessedError, TooLargeError
 
 PREFIX: Final = Struct(">BI")
-"""Before each message: whether it is compressed, and its length."""
+"""The five bytes before each gRPC message: whether it is compressed, and its length."""
 MAX_HEADER_BYTES: Final = 32 * 1024
 MAX_CONTROL_FRAMES: Final = 10_000
 """Limit on consecutive frames that make no progress on a call."""
@@ -31,7 +31,7 @@ _DATA, _HEADERS, _PRIORITY, _RST_STREAM, _SETTINGS, _PUSH_PROMISE, _PING, _GOAWA
 _END_STREAM, _ACK, _END_HEADERS, _PADDED, _HAS_PRIORITY = 0x1, 0x1, 0x4, 0x8, 0x20
 _HEADER_TABLE_SIZE, _ENABLE_PUSH, _INITIAL_WINDOW_SIZE, _MAX_FRAME_SIZE = 1, 2, 4, 5
 _REFUSED_STREAM: Final = 7
-_DEFAULT_WINDOW, _DEFAULT_FRAME_BYTES, _31_BITS = 65_535, 16_384, 2**31 - 1
+_DEFAULT_WINDOW, _DEFAULT_FRAME_BYTES, _UINT31_MAX = 65_535, 16_384, 2**31 - 1
 _FIXED_LENGTHS: Final = {_PRIORITY: 5, _RST_STREAM: 4, _PING: 8, _WINDOW_UPDATE: 4}
 _FRAME: Final = Struct(">IBI")
 """The frame header: a 24-bit length and an 8-bit type in one word, then the flags and the stream ID."""
@@ -53,7 +53,7 @@ class GrpcStatus(NamedTuple):
 
 
 _OK: Final = GrpcStatus(0)
-_UNKNOWN: Final = 2
+_UNKNOWN_STATUS_CODE: Final = 2
 
 
 def request_headers(secure: bool, authority: str, path: str, metadata: Iterable[tuple[str, str]] = ()) -> bytes:
@@ -124,15 +124,15 @@ class Channel:
     Send `preface`, and `receive` until it is `ready`. For each call: `start`, then `receive` until there is a `status`.
     """
 
-    def __init__(self, limit: int) -> None:
+    def __init__(self, max_body_bytes: int) -> None:
         self.ready = False
-        """Whether the server's settings have arrived. Before that, no request has left."""
+        """Whether the server's SETTINGS frame has arrived. No request is sent before that."""
         self.status: GrpcStatus | None = _OK
         """The latest call's status; None while the call is in progress."""
         self.headers: Mapping[bytes, bytes] = {}
         self.body = bytearray()
         """Response messages that have not been taken, each behind its `PREFIX`."""
-        self._max_body_bytes = limit
+        self._max_body_bytes = max_body_bytes
         self._partial_frame = b""
         self._stream_id = -1
         self._closing = False
@@ -183,14 +183,14 @@ class Channel:
             self._delayed_ping_ack + out,
             b"",
         )  # the estimate lets the server widen its windows
-        return out + self._send_more()
+        return out + self._next_data_frames()
 
     def finish(self) -> bytes:
         """Half-close a call that was kept open, and ignore the rest of its response."""
         self.status, self._final_data_frame_flags = self.status or _OK, _END_STREAM
         return _frame(_DATA, _END_STREAM, self._stream_id)
 
-    def _send_more(self) -> bytes:
+    def _next_data_frames(self) -> bytes:
         frames = []
         while (size := min(len(self._unsent), self._max_frame_bytes, self._connection_window, self._stream_window)) > 0:
             piece, self._unsent = self._unsent[:size], self._unsent[size:]
@@ -217,7 +217,7 @@ class Channel:
         return None
 
     def receive(self, data: bytes) -> bytes:
-        """Process bytes from the server; empty ones mean that it closed the connection."""
+        """Process bytes from the server; empty ``data`` means that the server closed the connection."""
         if not data:
             raise InterruptedCallError("connection closed")
         data, at, out = self._partial_frame + data, 0, b""
@@ -233,7 +233,7 @@ class Channel:
             if end > size:
                 break
             payload, at = data[at + 9 : end], end
-            stream &= _31_BITS
+            stream &= _UINT31_MAX
             self._frames_without_progress += 1
             if self._incomplete_header_block is not None:
                 self._on_continuation(kind, flags, stream, payload)
@@ -247,9 +247,9 @@ class Channel:
         if self._frames_without_progress > MAX_CONTROL_FRAMES:
             raise TooLargeError("frames without end")
         self._partial_frame = data[at:]
-        return out + self._send_more() if self._unsent else out
+        return out + self._next_data_frames() if self._unsent else out
 
-    def _is_current(self, stream: int) -> bool:
+    def _is_current_stream(self, stream: int) -> bool:
         if stream == self._stream_id:
             return self.status is None
         if stream > self._stream_id or not stream & 1:
@@ -269,12 +269,12 @@ class Channel:
         if not flags & _END_HEADERS:
             self._incomplete_header_block = flags, stream, block
             return
-        if not self._is_current(stream):
+        if not self._is_current_stream(stream):
             return
         fields, http_status, is_grpc, status = _decode_headers(block)
         if not self.headers:
             if http_status is not None and http_status >= 300:
-                self.status, self._closing, self._unsent = GrpcStatus(_UNKNOWN, "", http_status), True, b""
+                self.status, self._closing, self._unsent = GrpcStatus(_UNKNOWN_STATUS_CODE, "", http_status), True, b""
                 return
             if http_status != 200 or not is_grpc:
                 raise MalformedError("a response that is not gRPC")
@@ -293,7 +293,7 @@ class Channel:
 
     def _on_data(self, flags: int, stream: int, payload: bytes) -> bytes:
         self._connection_bytes_received += len(payload)
-        if self._is_current(stream):
+        if self._is_current_stream(stream):
             if not self.headers:
                 raise MalformedError("data before the headers")
             self._stream_bytes_received += len(payload)
@@ -318,10 +318,10 @@ class Channel:
         if kind in (_PUSH_PROMISE, _CONTINUATION) or (stream and kind in (_SETTINGS, _PING, _GOAWAY)):
             raise MalformedError("a frame out of place")
         if kind == _WINDOW_UPDATE:
-            increment = int.from_bytes(payload) & _31_BITS
+            increment = int.from_bytes(payload) & _UINT31_MAX
             if not stream:
                 self._connection_window += increment
-            elif self._is_current(stream):
+            elif self._is_current_stream(stream):
                 self._stream_window += increment
         elif kind == _PING and not flags & _ACK:
             ack = _frame(_PING, _ACK, 0, payload)
@@ -331,14 +331,14 @@ class Channel:
         elif kind == _SETTINGS and not flags & _ACK:
             self._on_settings(payload)
             return _frame(_SETTINGS, _ACK, 0)
-        elif kind == _RST_STREAM and self._is_current(stream):
+        elif kind == _RST_STREAM and self._is_current_stream(stream):
             code = int.from_bytes(payload)
             if code == _REFUSED_STREAM and not self.headers:
                 raise NotProcessedError("stream refused")
             raise InterruptedCallError("stream reset")
         elif kind == _GOAWAY:
             self._closing = True
-            if self.status is None and not self.headers and self._stream_id > int.from_bytes(payload[:4]) & _31_BITS:
+            if self.status is None and not self.headers and self._stream_id > int.from_bytes(payload[:4]) & _UINT31_MAX:
                 raise NotProcessedError("the server is closing the connection")
         return b""
 

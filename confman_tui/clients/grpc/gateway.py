@@ -1,4 +1,4 @@
-"""Does what etcd's JSON gateway does, on the client's side: a request becomes a call, its result a response. No I/O."""
+"""Emulates etcd's JSON gateway in the client: turns JSON requests into gRPC calls, and results into JSON. No I/O."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ _HTTP_STATUS: Final = {
 
 
 class Route:
-    """Translates the requests that have the same node, path and headers."""
+    """The gRPC headers and message codecs for the gateway requests that share a node, path and headers."""
 
     def __init__(self, secure: bool, authority: str, path: str, headers: Iterable[tuple[str, str]]) -> None:
         method = METHODS[path]

@@ -1,4 +1,4 @@
-"""An httpx transport that sends the gateway's requests over gRPC, for everything that runs on asyncio."""
+"""An asyncio transport for httpx that sends requests written for etcd's JSON gateway over gRPC."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from confman_tui.clients.light_transport import LightTransport, Origin, origin_o
 from confman_tui.clients.tls import http2_context
 
 STREAMING_THRESHOLD_BYTES: Final = MB
-"""Beyond this, a range response is passed on as it arrives, and no more is read than the caller takes."""
+"""A larger range response is streamed, and read from the socket only as fast as the caller consumes it."""
 
 
 class _Connection(asyncio.Protocol):
@@ -83,8 +83,10 @@ def _httpx_errors() -> Iterator[None]:
 
 
 class _StreamedBody(httpx.AsyncByteStream):
-    def __init__(self, connection: _Connection, more: Callable[[Channel], bytes], release: Callable[[], None]) -> None:
-        self._connection, self._read_next_part, self._release = connection, more, release
+    def __init__(
+        self, connection: _Connection, read_part: Callable[[Channel], bytes], on_close: Callable[[], None]
+    ) -> None:
+        self._connection, self._read_next_part, self._release = connection, read_part, on_close
 
     async def __aiter__(self) -> AsyncIterator[bytes]:
         channel = self._connection.channel
@@ -117,7 +119,7 @@ class GrpcTransport(LightTransport):
         headers = tuple(field for field in request.headers.multi_items() if field[0] != "content-length")
         route = self._cached_route(url.scheme == "https", url.netloc.decode(), url.path, headers)
         message, origin = route.encode(request.content), origin_of(url)
-        connection = self._take_idle(origin) or await self._connect(request, _Connection, self._http2_tls)
+        connection = self._take_idle_connection(origin) or await self._connect(request, _Connection, self._http2_tls)
         try:
             with _httpx_errors():
                 return await self._call(origin, connection, route, message)
@@ -148,7 +150,7 @@ class GrpcTransport(LightTransport):
         self._release(origin, connection)
         return httpx.Response(status, stream=httpx.ByteStream(body))
 
-    def _take_idle(self, origin: Origin) -> _Connection | None:
+    def _take_idle_connection(self, origin: Origin) -> _Connection | None:
         idle = self._idle_grpc_connections.setdefault(origin, [])
         while idle:
             connection = idle.pop()

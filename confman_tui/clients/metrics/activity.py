@@ -32,13 +32,13 @@ class Durations:
     def mean_ms(self) -> float | None:
         return self.total_ms / self.count if self.count else None
 
-    def merged(self, more: Durations) -> Durations:
+    def merged(self, other: Durations) -> Durations:
         return Durations(
-            self.count + more.count,
-            self.total_ms + more.total_ms,
-            max(self.slowest_over_ms, more.slowest_over_ms),
-            max(self.slowest_at_most_ms, more.slowest_at_most_ms),
-            max(filter(None, (self.p99_ms, more.p99_ms)), default=None),
+            self.count + other.count,
+            self.total_ms + other.total_ms,
+            max(self.slowest_over_ms, other.slowest_over_ms),
+            max(self.slowest_at_most_ms, other.slowest_at_most_ms),
+            max(filter(None, (self.p99_ms, other.p99_ms)), default=None),
         )
 
 
@@ -47,8 +47,7 @@ NO_DURATIONS = Durations()
 
 @dataclass(frozen=True, slots=True)
 class NodeActivity:
-    """What one node did from one scrape's request (``since``) to a later one's response (``until``), in clock
-    seconds."""
+    """A node's Raft activity from one scrape's request (``since``) to a later scrape's response (``until``)."""
 
     since: float
     until: float
@@ -64,8 +63,7 @@ class NodeActivity:
     appends: Durations = NO_DURATIONS
     """The followers' AppendEntries response times, as the leader saw them."""
     applies: Durations = NO_DURATIONS
-    """The times taken to apply committed entries. Confman includes the wait for the next entry, so an idle node reports
-    seconds."""
+    """Times to apply committed entries. Confman includes the wait for the next entry, so idle nodes report seconds."""
     flushes: Durations = NO_DURATIONS
     """WAL fsyncs of committed entries."""
     deleted_bytes: int = 0
@@ -77,22 +75,22 @@ class NodeActivity:
     restarts: int = 0
     """Process restarts. Activity between the last scrape and a restart is lost."""
 
-    def merged(self, more: NodeActivity) -> NodeActivity:
+    def merged(self, other: NodeActivity) -> NodeActivity:
         return NodeActivity(
-            since=min(self.since, more.since),
-            until=max(self.until, more.until),
-            to_candidate=self.to_candidate + more.to_candidate,
-            to_leader=self.to_leader + more.to_leader,
-            to_follower=self.to_follower + more.to_follower,
-            pre_votes=self.pre_votes + more.pre_votes,
-            heartbeats=self.heartbeats.merged(more.heartbeats),
-            appends=self.appends.merged(more.appends),
-            applies=self.applies.merged(more.applies),
-            flushes=self.flushes.merged(more.flushes),
-            deleted_bytes=self.deleted_bytes + more.deleted_bytes,
-            slow_applies=self.slow_applies + more.slow_applies,
-            pending=max(self.pending, more.pending),
-            restarts=self.restarts + more.restarts,
+            since=min(self.since, other.since),
+            until=max(self.until, other.until),
+            to_candidate=self.to_candidate + other.to_candidate,
+            to_leader=self.to_leader + other.to_leader,
+            to_follower=self.to_follower + other.to_follower,
+            pre_votes=self.pre_votes + other.pre_votes,
+            heartbeats=self.heartbeats.merged(other.heartbeats),
+            appends=self.appends.merged(other.appends),
+            applies=self.applies.merged(other.applies),
+            flushes=self.flushes.merged(other.flushes),
+            deleted_bytes=self.deleted_bytes + other.deleted_bytes,
+            slow_applies=self.slow_applies + other.slow_applies,
+            pending=max(self.pending, other.pending),
+            restarts=self.restarts + other.restarts,
         )
 
 
@@ -114,7 +112,7 @@ class HealthMetrics:
 
 @dataclass(frozen=True, slots=True)
 class NodeScrape:
-    """One scrape of one node, and its result."""
+    """The result of one request for a node's metrics."""
 
     node: str
     at: float

@@ -34,27 +34,27 @@ class ExpositionError(ValueError):
     """A response is not in Prometheus' text format, or has impossible values."""
 
 
-def parse(body: bytes, wanted: Mapping[str, Sequence[Series]]) -> NodeTotals:
-    """Sum the ``wanted`` series for each field of `NodeTotals`, or raise ExpositionError. A missing series counts as
-    zero, because nodes publish a series only after its first event."""
+def parse(body: bytes, series_by_field: Mapping[str, Sequence[Series]]) -> NodeTotals:
+    """Return a scrape's totals, or raise ExpositionError. ``series_by_field`` lists the series to sum for each field of
+    `NodeTotals`. A missing series counts as zero, because nodes publish a series only after its first event."""
     text = body.decode("utf-8", "replace")
     if "# TYPE " not in text:
         raise ExpositionError("not Prometheus' text format")
-    names = tuple(series.name for several in wanted.values() for series in several)
+    names = tuple(series.name for several in series_by_field.values() for series in several)
     lines = [line for line in text.split("\n") if line.startswith(names)]
     found: dict[str, int | Histogram] = {}
     each: dict[tuple[str, str], Histogram] = {}
     left = MAX_LINES
-    for field, several in wanted.items():
+    for field, several in series_by_field.items():
         is_histogram = isinstance(getattr(_ZERO_TOTALS, field), Histogram)
-        sums = _Sums()
+        sums = _SeriesSums()
         for series in several:
             used = [line for line in lines if _belongs_to_series(line, series, is_histogram)]
             used = _without_legacy_copies(used)
             left -= len(used)
             if left < 0 or any(len(line) > MAX_LINE_CHARS for line in used):
                 raise ExpositionError("far more lines than a node's metrics have")
-            sums.add(_samples(used), series)
+            sums.add(_parse_samples(used), series)
         found[field] = (
             Histogram(sums.count, sum(sums.totals_ms.values(), 0.0), sums.buckets, sums.p99_ms)
             if is_histogram
@@ -87,18 +87,19 @@ def _without_legacy_copies(lines: list[str]) -> list[str]:
     return [line for line in lines if 'peer_id="' in line] or lines
 
 
-def _samples(lines: Sequence[str]) -> list[Sample]:
+def _parse_samples(lines: Sequence[str]) -> list[Sample]:
     try:
         return [one for family in text_string_to_metric_families("\n".join(lines)) for one in family.samples]
     except (ValueError, KeyError, IndexError) as error:
         raise ExpositionError("not Prometheus' text format") from error
 
 
-class _Sums:
+class _SeriesSums:
+    """The sums of several series' samples. ``counts`` and ``totals_ms`` are keyed by series name with labels."""
+
     def __init__(self) -> None:
         self.count = 0
         self.counts: Counter[str] = Counter()
-        """The count of each series, keyed by its name with labels. `totals_ms` has the same keys."""
         self.totals_ms: defaultdict[str, float] = defaultdict(float)
         self.p99_ms: float | None = None
         self.buckets: Counter[float] = Counter()

@@ -17,12 +17,12 @@ from confman_tui.systems.interface import Metrics
 
 FSYNC_WINDOW_S: Final = 60.0
 MIN_FSYNCS: Final = 20
-"""With fewer fsyncs in the window, the percentile covers the time since the node started."""
+"""With fewer fsyncs in `FSYNC_WINDOW_S`, the fsync p99 covers the whole time since the node started."""
 _PEER_ID_LABEL: Final = re.compile(rb'Remote="([0-9a-f]{1,16})"')
 
 
 class HealthReader:
-    """Reads the successive scrapes of one node."""
+    """Extracts `HealthMetrics` from one node's successive scrapes."""
 
     def __init__(self, metrics: Metrics) -> None:
         self._metrics = metrics

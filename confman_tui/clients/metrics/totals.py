@@ -15,12 +15,12 @@ time, which moves in whole seconds."""
 
 @dataclass(frozen=True, slots=True)
 class Histogram:
-    """Durations since the node was started, in ms."""
+    """A Prometheus histogram or summary of durations in ms, cumulative since the node started."""
 
     count: int = 0
     total_ms: float = 0.0
     buckets: Mapping[float, int] = field(default_factory=dict)
-    """By upper bound in ms: how many took at most this long."""
+    """Maps each bucket's upper bound in ms to the number of durations up to that bound."""
     p99_ms: float | None = None
     """The p99 of the last seconds, if the node publishes a summary instead of buckets."""
 
@@ -62,13 +62,12 @@ class NodeTotals:
     process_start: float | None = field(default=None, compare=False)
     """When the node's process was started, in seconds since the epoch; None if it does not say."""
     series: Mapping[tuple[str, str], Histogram] = field(default_factory=dict, compare=False)
-    """The count and sum of each Prometheus series behind these totals, keyed by field name and series name with
-    labels."""
+    """Each Prometheus series' count and sum, keyed by (field name, series name with labels)."""
 
     def since(self, before: NodeTotals, began: float, ended: float) -> NodeActivity:
-        """Return the node's activity since the scrape ``before``, which was sent at ``began``; this one arrived at
-        ``ended``. After a restart, counts start from zero. If the process start time is unknown, a counter that fell
-        means a restart. Otherwise it means that only that series started again, because Consul drops idle series."""
+        """Return the node's activity between the scrape ``before`` (sent at ``began``) and this scrape (received at
+        ``ended``). After a restart, counts start from zero. A counter that fell means a restart only if the process
+        start time is unknown; otherwise only that series started again, because Consul drops idle series."""
         if self.process_start is None or before.process_start is None:
             restarted = self._any_counter_fell(before)
         else:

@@ -14,7 +14,8 @@ _HISTORY_S = 180.0
 
 
 class Gap:
-    """A period between two acknowledgements. Late acknowledgements can increase its longest wait."""
+    """A period between two write acknowledgements. Late acknowledgements can still increase ``longest_wait``, the
+    longest time in seconds that a successful write waited because of the gap."""
 
     __slots__ = ("bounds", "end", "intended", "is_downtime", "longest_wait", "start")
 
@@ -76,6 +77,7 @@ class AckHistory:
         return sum(counts[index] for index in range(first, last))
 
     def counts_per_bin(self, since: float, until: float) -> tuple[tuple[float, int], ...]:
+        """Return (bin start time, acknowledgements) for each bin of the period."""
         counts = self._counts
         return tuple(
             (index / BINS_PER_SECOND, counts[index])
@@ -83,7 +85,7 @@ class AckHistory:
         )
 
     def longest_gap(self, since: float, until: float) -> tuple[WriteWindow, bool] | None:
-        """Return the longest finished gap (20 ms or more) that touches the period, and whether it is downtime."""
+        """Return the longest finished gap (20 ms or more) that overlaps the period, and whether it is downtime."""
         found: Gap | None = None
         for gap in self._longest_gap_by_bin.values():
             if gap.end is None or not (gap.end > since and gap.start < until):

@@ -24,7 +24,7 @@ IDLE_S = 5.0
 SETTLE_S = 0.15
 """How long to wait for late reports before processing: other processes batch them for up to 50 ms."""
 
-_RECENT_STARTS = 256
+_MAX_RECENT_STARTS = 256
 _MIN_GAP_S = 0.02
 _MIN_ACKS_PER_BATCH = 16
 _ON_START_INTERVAL_S = 0.005
@@ -32,7 +32,7 @@ _MAX_WINDOWS = 256
 
 
 _Ack = tuple[float, float, float, str]
-"""When a write was acknowledged, sent and due, and by which node."""
+"""An acknowledged write: (acknowledged at, sent at, scheduled for, node)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +63,7 @@ class WriteStream:
     """
 
     def __init__(self, on_start: Callable[[float], None] | None = None) -> None:
-        """``on_start`` is called with the time of a start, on the thread that reports it, at most every 5 ms."""
+        """``on_start`` gets the start time of a write, on the thread that reports the write, at most every 5 ms."""
         self.last_started: float | None = None
         self._start_callback = on_start
         self.last_ack: float | None = None
@@ -81,7 +81,7 @@ class WriteStream:
         self._report_ack = self._ack_queue.append
         self._pending_starts: list[float] = []
         self._pending_acks: list[_Ack] = []
-        self._recent_starts: deque[float] = deque(maxlen=_RECENT_STARTS)
+        self._recent_starts: deque[float] = deque(maxlen=_MAX_RECENT_STARTS)
         self.history = AckHistory()
         self.usual = UsualGap()
         self._last_processed_ack: float | None = None
@@ -99,16 +99,14 @@ class WriteStream:
         self.last_started = at
         self._report_start(at)
 
-    def withdraw(self, started: float) -> None:
+    def withdraw(self, started_at: float) -> None:
         """Retract the start of a write that never left this machine, from any thread."""
-        self._withdrawn.append(started)
+        self._withdrawn.append(started_at)
 
     def acknowledged(self, at: float, started: float, intended: float | None = None, node: str = "") -> None:
-        """Report an acknowledged write, from any thread.
-
-        Downtime is measured from ``started``, the client's wait from ``intended``, when the write was due (earlier with
-        an open loop's backlog). Without ``node``, every attempt counts as one at the acknowledging node.
-        """
+        """Report an acknowledged write, from any thread. Downtime is measured from ``started``, the client's wait from
+        ``intended``, the write's scheduled time (earlier with an open loop's backlog). Without ``node``, all earlier
+        attempts are assumed to have gone to the acknowledging node."""
         self.last_ack = at
         self._report_ack((at, started, started if intended is None else intended, node))
 
@@ -138,13 +136,13 @@ class WriteStream:
         return WriteActivity(
             at=now,
             counts=tuple((slot / SLOTS_PER_SECOND, slots[slot]) for slot in sorted(slots)),
-            open_window=self._open_window(now),
+            open_window=self._window_in_progress(now),
             closed=tuple(gap.window() for gap in closed),
         )
 
     @property
     def windows(self) -> tuple[WriteWindow, ...]:
-        """The last 256 periods of write downtime. One has no end if write attempts stopped before writes resumed."""
+        """The last 256 periods of write downtime. A period has no end if attempts stopped before writes resumed."""
         return tuple(gap.window() for gap in self._windows)
 
     @property
@@ -152,7 +150,7 @@ class WriteStream:
         return self._last_processed_ack
 
     def last_ack_before(self, at: float) -> float | None:
-        """Return the last acknowledgement up to a recent time, to within 20 ms, unprocessed reports included."""
+        """Return the time (±20 ms) of the last acknowledgement up to the recent time ``at``, even if unprocessed."""
         if self._last_processed_ack is not None and self._last_processed_ack > at:
             gap = self.history.longest_gap(at, at)
             return at if gap is None else gap[0].start
@@ -203,7 +201,7 @@ class WriteStream:
         self.history.add([ack[0] for ack in acks])
         # a start is processed only after a later one
         newest = self._recent_starts[-1] if self._recent_starts else float("-inf")
-        self._recent_starts.extend(sorted({start for start in starts[-_RECENT_STARTS:] if start > newest}))
+        self._recent_starts.extend(sorted({start for start in starts[-_MAX_RECENT_STARTS:] if start > newest}))
         self._bounds.waits.add([(ack[0], ack[0] - ack[1]) for ack in acks])
         times = sorted({ack[0] for ack in acks})
         self.usual.add_between([before, *times])
@@ -225,7 +223,7 @@ class WriteStream:
             if self._last_processed_ack is None or self.usual.is_exceeded_by(at - self._last_processed_ack):
                 self._gap_start = at
         elif before is not None and at - before > IDLE_S and self.usual.is_exceeded_by(at - before):
-            self._abandon_window(before)
+            self._record_unfinished_window(before)
             self._first_attempt_in_gap = self._gap_start = at
             self._attempt_spacing_s = at - before
             self._starts_in_gap = 0
@@ -233,55 +231,59 @@ class WriteStream:
         if before is None or at > before:
             self._recent_starts.append(at)
 
-    def _abandon_window(self, last_try: float) -> None:
+    def _record_unfinished_window(self, last_attempt_at: float) -> None:
         """Record an outage whose end is unknown, because the load ended first."""
-        if self._gap_start is not None and self.usual.is_exceeded_by(last_try - self._gap_start):
+        if self._gap_start is not None and self.usual.is_exceeded_by(last_attempt_at - self._gap_start):
             self._windows.append(
                 Gap(self._gap_start, None, Bounds(0.0, self._attempt_spacing_s), self._starts_in_gap, counts=True)
             )
 
-    def _on_ack(self, at: float, begun: float, intended: float, node: str) -> Gap | None:
-        self.history.add((at,))
+    def _on_ack(self, acked_at: float, sent_at: float, scheduled_at: float, node: str) -> Gap | None:
+        self.history.add((acked_at,))
         before = self._last_processed_ack
-        if before is not None and at <= before:
-            self._bounds.waits.add([(at, at - begun)])
-            self._record_wait(at, intended)
+        if before is not None and acked_at <= before:
+            self._bounds.waits.add([(acked_at, acked_at - sent_at)])
+            self._record_wait(acked_at, scheduled_at)
             return None
-        self._last_processed_ack = at
-        worth = before is None or at - before >= _MIN_GAP_S
-        closed = self._close_gap(at, begun, before, node) if worth else None
+        self._last_processed_ack = acked_at
+        worth = before is None or acked_at - before >= _MIN_GAP_S
+        closed = self._close_gap(acked_at, sent_at, before, node) if worth else None
         if before is not None:
             tried = (
                 self._first_attempt_since_ack
-                if worth and self._first_attempt_since_ack is not None and begun > before
+                if worth and self._first_attempt_since_ack is not None and sent_at > before
                 else before
             )
-            self.usual.add(at, at - tried)
-        self._bounds.waits.add([(at, at - begun)])
-        self._record_wait(at, intended)
-        self._gap_start = at
+            self.usual.add(acked_at, acked_at - tried)
+        self._bounds.waits.add([(acked_at, acked_at - sent_at)])
+        self._record_wait(acked_at, scheduled_at)
+        self._gap_start = acked_at
         self._first_attempt_in_gap = self._first_attempt_since_ack = None
         self._attempt_spacing_s = 0.0
         self._starts_in_gap = 0
         return closed
 
-    def _close_gap(self, at: float, begun: float, before: float | None, node: str) -> Gap | None:
+    def _close_gap(self, acked_at: float, sent_at: float, previous_ack: float | None, node: str) -> Gap | None:
         beginning = self._bounds.beginning(
-            self._gap_start, begun, before, self._first_attempt_in_gap, self._attempt_spacing_s
+            self._gap_start, sent_at, previous_ack, self._first_attempt_in_gap, self._attempt_spacing_s
         )
         begin = beginning.start
-        if at - begin < _MIN_GAP_S:
+        if acked_at - begin < _MIN_GAP_S:
             return None
-        earlier = next((start for start in reversed(self._recent_starts) if start < begun), None)
-        bounds = self._bounds.bounds(beginning, at, begun, node, earlier)
-        counts = bounds.proven and self.usual.is_exceeded_by(at - begin)
-        if not counts and at - begin > MIN_WINDOW_S and (lost := self.evidence.leader_lost(begin, at)) is not None:
+        earlier = next((start for start in reversed(self._recent_starts) if start < sent_at), None)
+        bounds = self._bounds.bounds(beginning, acked_at, sent_at, node, earlier)
+        counts = bounds.proven and self.usual.is_exceeded_by(acked_at - begin)
+        if (
+            not counts
+            and acked_at - begin > MIN_WINDOW_S
+            and (lost := self.evidence.leader_lost(begin, acked_at)) is not None
+        ):
             # However slow the cluster usually is, it accepts no write without a leader.
             bounds = self._bounds.bounds(
-                replace(beginning, latest=max(begin, lost), cold=False), at, begun, node, earlier
+                replace(beginning, latest=max(begin, lost), cold=False), acked_at, sent_at, node, earlier
             )
             counts = bounds.proven
-        gap = Gap(begin, at, bounds, self._starts_in_gap, counts)
+        gap = Gap(begin, acked_at, bounds, self._starts_in_gap, counts)
         self.history.add_gap(gap)
         if not counts:
             return None
@@ -290,16 +292,16 @@ class WriteStream:
         self._windows.append(gap)
         return gap
 
-    def _record_wait(self, at: float, intended: float) -> None:
+    def _record_wait(self, at: float, scheduled_at: float) -> None:
         """Add a successful write's wait to every window that ended after the write was due."""
         for gap in reversed(self._windows):
             if gap.end is None:
                 continue
-            if intended >= gap.end:
+            if scheduled_at >= gap.end:
                 return
-            gap.longest_wait = max(gap.longest_wait, at - intended)
+            gap.longest_wait = max(gap.longest_wait, at - scheduled_at)
 
-    def _open_window(self, now: float) -> WriteWindow | None:
+    def _window_in_progress(self, now: float) -> WriteWindow | None:
         if self._gap_start is None or self._first_attempt_in_gap is None:
             return None
         quiet = now - self._recent_starts[-1]

@@ -19,10 +19,9 @@ from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
 from confman_tui.cluster.downtime.usual_wait import UsualWait
 
 EDGE_MARGIN_S = 0.01
-"""How much more of an outage another client may see at each edge."""
+"""Added to the upper bound at each end of an outage: another client may see it begin earlier and end later."""
 SLOW_WRITE_FACTOR = 2.0
-"""A write counts as delayed by an outage if its latency exceeds both `SLOW_WRITE_S` and this multiple of the longest
-usual latency."""
+"""A write counts as delayed by an outage above both `SLOW_WRITE_S` and this multiple of the longest usual latency."""
 SLOW_WRITE_S = 0.1
 """A faster write never counts as delayed: even the first write to a new leader may take 50 ms."""
 SLOW_FIRST_WRITE_S = 1.0
@@ -31,7 +30,7 @@ SLOW_FIRST_WRITE_S = 1.0
 
 @dataclass(frozen=True, slots=True)
 class Bounds:
-    """For how long writes were impossible: likely ± uncertainty, in seconds."""
+    """The duration of a write outage in seconds: best estimate ± uncertainty."""
 
     likely_s: float
     uncertainty_s: float
@@ -43,7 +42,8 @@ class Bounds:
 
 @dataclass(frozen=True, slots=True)
 class Beginning:
-    """The beginning of a period without acknowledgements."""
+    """The start of a period without acknowledgements. ``from_poll``: ``start`` is the time of a poll of the leader,
+    because there was no write attempt."""
 
     start: float
     latest: float

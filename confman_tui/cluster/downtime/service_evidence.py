@@ -12,9 +12,8 @@ _MAX_EVENTS_PER_NODE = 512
 _MIN_FAILURE_SPACING_S = 0.002
 """Failed writes closer together than this are stored once, so that those stored cover at least a second."""
 _MAX_RESPONSE_S = 0.1
-"""A slower response does not show the state when the poll was sent: a paused node responds on resuming."""
-_POLLS_APART_S = 0.5
-"""An upper bound on the default interval between two polls of a node."""
+"""A slower poll response is no evidence of leadership at its send time: a paused node responds on resuming."""
+_MAX_POLL_INTERVAL_S = 0.5
 _MAX_FAILURES = 50_000
 
 
@@ -29,7 +28,7 @@ class ServiceEvidence:
         self._failed_write_times: deque[float] = deque(maxlen=_MAX_FAILURES)
 
     def failed(self, started: float, node: str) -> None:
-        """Record that a write sent to this node at this time was not acknowledged."""
+        """Record that a write sent to ``node`` at time ``started`` was not acknowledged."""
         self._report((started, node, False, False))
 
     def polled(self, sent: float, received: float, node: str, leads: bool) -> None:
@@ -57,7 +56,7 @@ class ServiceEvidence:
         """Return the last time in [since, until] at which the node is known to have accepted no writes."""
         found = [at for at in self._failed_writes_by_node.get(node, ()) if since <= at <= until]
         # Followers of etcd and Consul forward writes, so not leading means nothing while another node leads.
-        if not self._had_stable_leader(since - _POLLS_APART_S, until + _POLLS_APART_S):
+        if not self._had_stable_leader(since - _MAX_POLL_INTERVAL_S, until + _MAX_POLL_INTERVAL_S):
             found += [at for at, leads in self._polls_by_node.get(node, ()) if not leads and since <= at <= until]
         return max(found, default=None)
 
@@ -67,14 +66,14 @@ class ServiceEvidence:
         for polls in self._polls_by_node.values():
             led = max((at for at, leads in polls if leads and at <= until), default=until)
             after = [at for at, _ in polls if led < at <= until]
-            if len(after) > 1 and after[0] >= since - _POLLS_APART_S and until - after[0] > _MAX_RESPONSE_S:
+            if len(after) > 1 and after[0] >= since - _MAX_POLL_INTERVAL_S and until - after[0] > _MAX_RESPONSE_S:
                 found.append(after[0])
         return min(found, default=None)
 
     def trouble_since(self, since: float) -> bool:
-        """Return whether a write has failed or a leader was lost since about this time."""
+        """Return whether a write has failed or a leader was lost since about the time ``since``."""
         failed = any(starts[-1] >= since for starts in self._failed_writes_by_node.values())
-        return failed or self.last_leading(since - _POLLS_APART_S, float("inf")) is not None
+        return failed or self.last_leading(since - _MAX_POLL_INTERVAL_S, float("inf")) is not None
 
     def _had_stable_leader(self, since: float, until: float) -> bool:
         """Return whether one node led at each of its polls in this period, and no other node at any."""
@@ -82,10 +81,8 @@ class ServiceEvidence:
         return [role for role in roles if True in role] == [{True}]
 
     def last_leading(self, since: float, until: float) -> float | None:
-        """Return the last poll time in [since, until] of a leader that no longer led at its next poll.
-
-        A node that still claims to lead is ignored: it may have been cut off from the others.
-        """
+        """Return the last poll time in [since, until] of a leader that no longer led at its next poll. A node that
+        still claims to lead is ignored: it may have been cut off from the others."""
         found = [
             at
             for polls in self._polls_by_node.values()

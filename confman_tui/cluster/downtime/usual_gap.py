@@ -11,7 +11,7 @@ MIN_WINDOW_S = 0.3
 """A gap is downtime if it exceeds both this and `USUAL_GAP_FACTOR` times the usual gap."""
 USUAL_GAP_FACTOR = 3.0
 
-_SPAN_S = 10.0
+_MEDIAN_WINDOW_S = 10.0
 _MIN_GAPS = 9
 _MAX_GAPS = 255
 
@@ -35,7 +35,7 @@ class UsualGap:
         self._drop_old_gaps(self._gaps[-1][0])
 
     def _drop_old_gaps(self, at: float) -> None:
-        while len(self._gaps) > _MIN_GAPS and self._gaps[0][0] < at - _SPAN_S:
+        while len(self._gaps) > _MIN_GAPS and self._gaps[0][0] < at - _MEDIAN_WINDOW_S:
             self._gaps.popleft()
         self._cached_median = None
 

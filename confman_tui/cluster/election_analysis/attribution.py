@@ -16,8 +16,7 @@ class InjectedFaults(Protocol):
         """Nodes that get no Raft messages: they respond, but can't agree on a leader."""
 
     def blame(self, old_leader: str, lost: float) -> Fault | None:
-        """Return the injected fault that explains losing ``old_leader`` at time ``lost``. No fault is returned
-        twice."""
+        """Return the injected fault that explains losing ``old_leader`` at time ``lost``; each fault only once."""
 
     def suspect(self, lost: float) -> str:
-        """Describe another action of ours that may have deposed a leader at time ``lost``; empty if none."""
+        """Describe any other action of this program that may have deposed a leader at time ``lost``, or return ""."""

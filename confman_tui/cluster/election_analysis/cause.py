@@ -47,7 +47,7 @@ class ResponseLog:
     """Stores the polls and sampled writes of the last `RESPONSE_HISTORY_S`."""
 
     def __init__(self, timeout_s: float = LOOK_BACK_S) -> None:
-        """Create the log; ``timeout_s`` is the system's longest election timeout."""
+        """``timeout_s`` is the system's longest election timeout."""
         self.look_back_s = max(LOOK_BACK_S, timeout_s)
         self._polls: deque[Poll] = deque(maxlen=_MAX_POLLS)
         self._last_expired_success: dict[str, Poll] = {}
@@ -72,7 +72,8 @@ class ResponseLog:
 
 @dataclass(frozen=True, slots=True)
 class ElectionEvidence:
-    """What is known about a change of leader that no injected fault explains."""
+    """What is known about a change of leader that no injected fault explains. ``leading_since`` and ``lost_at`` bound
+    the old leader's tenure; ``campaigned_at`` is when another node was first seen to campaign."""
 
     old_leader: str
     voter_count: int
@@ -81,7 +82,7 @@ class ElectionEvidence:
     campaigned_at: float
     successor_served_at: float
     joined: float | None
-    """When the old leader first named a leader in a higher term than its own; None: not yet."""
+    """When the old leader first reported a leader of a higher term; None if it has not yet."""
     responses: RecentResponses
     """The polls and writes from `LOOK_BACK_S` before ``campaigned_at`` until shortly after it."""
     suspect: str = ""
@@ -127,64 +128,68 @@ class _Silence:
 
     @property
     def gone(self) -> bool:
-        """Whether the node had died or stopped answering."""
+        """Whether the node had died or stopped responding."""
         return self.refused or (self.seconds >= GONE_S and self.confirmed_by_polls)
 
 
-def diagnose_cause(known: ElectionEvidence) -> CauseDiagnosis:
-    silences = {node: _worst_silence(known, node) for node in {poll.node for poll in known.responses.polls}}
-    own = silences.get(known.old_leader)
+def diagnose_cause(evidence: ElectionEvidence) -> CauseDiagnosis:
+    silences = {node: _worst_silence(evidence, node) for node in {poll.node for poll in evidence.responses.polls}}
+    own = silences.get(evidence.old_leader)
     if own is None:
         return _unknown_cause("the old leader was not polled before the election")
-    if own.refused or _exited_before_new_term(known):
+    if own.refused or _exited_before_new_term(evidence):
         return CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader refused connections: its process had ended")
-    if own.gone and not _others_responded_during(known, own):
-        silent = f"the old leader {_format_silence(known, own)}"
+    if own.gone and not _others_responded_during(evidence, own):
+        silent = f"the old leader {_format_silence(evidence, own)}"
         return _unknown_cause(f"no node answered the polls, which may have been held up themselves: {silent}")
     if own.gone:
-        return CauseDiagnosis(ElectionCause.NODE_GONE, f"the old leader {_format_silence(known, own)}")
-    if known.left:
+        return CauseDiagnosis(ElectionCause.NODE_GONE, f"the old leader {_format_silence(evidence, own)}")
+    if evidence.left:
         return CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader stepped down and left the cluster")
     gone = [silence for silence in silences.values() if silence is not None and silence.gone]
-    away = len(gone) if gone and not _had_quorum_during(known, gone) else 0
-    if known.voter_count - away < quorum_of(known.voter_count):
-        text = f"{away} of {known.voter_count} nodes did not answer: the old leader had no majority"
+    away = len(gone) if gone and not _had_quorum_during(evidence, gone) else 0
+    if evidence.voter_count - away < quorum_of(evidence.voter_count):
+        text = f"{away} of {evidence.voter_count} nodes did not answer: the old leader had no majority"
         return CauseDiagnosis(ElectionCause.NODE_GONE, text)
     if own.seconds >= GONE_S:
         return _unknown_cause(f"the old leader's state is unknown: it was not polled for {own.seconds:.1f} s")
-    return _cause_of_live_leader(known, _format_responses(known, own), len(gone), len(silences) - len(gone))
+    return _cause_of_live_leader(evidence, _format_responses(evidence, own), len(gone), len(silences) - len(gone))
 
 
-def _cause_of_live_leader(known: ElectionEvidence, replies: str, away: int, responding: int) -> CauseDiagnosis:
-    """Determine why a leader that kept responding was replaced; ``replies`` describes its responses."""
-    if known.suspect:
-        return _unknown_cause(f"{replies}, but {known.suspect}")
-    if known.joined is None and any(
-        poll.node == known.old_leader and poll.kind is not PollKind.ANSWER and poll.answered >= known.lost_at
-        for poll in known.responses.polls
+def _cause_of_live_leader(
+    evidence: ElectionEvidence, responses_text: str, down_count: int, responding_count: int
+) -> CauseDiagnosis:
+    """Determine why a leader that kept responding was replaced. ``responses_text`` describes its responses."""
+    if evidence.suspect:
+        return _unknown_cause(f"{responses_text}, but {evidence.suspect}")
+    if evidence.joined is None and any(
+        poll.node == evidence.old_leader and poll.kind is not PollKind.ANSWER and poll.answered >= evidence.lost_at
+        for poll in evidence.responses.polls
     ):
-        return _unknown_cause(f"{replies}, but stopped responding as it was replaced")
-    if known.joined is None:
-        return CauseDiagnosis(ElectionCause.PARTITION, f"{replies}, but did not follow its successor")
-    if (late_s := known.joined - known.successor_served_at) > CUT_OFF_S:
-        return CauseDiagnosis(ElectionCause.PARTITION, f"{replies}, but followed its successor {late_s:.1f} s late")
-    if known.stepped_down and responding < quorum_of(known.voter_count):
-        seen = f"only {responding} of {known.voter_count} voters were seen to respond"
-        return CauseDiagnosis(ElectionCause.NODE_GONE, f"the old leader stepped down for lack of a quorum; {seen}")
-    if (leaderless_s := known.campaigned_at - known.lost_at) > known.look_back_s:
+        return _unknown_cause(f"{responses_text}, but stopped responding as it was replaced")
+    if evidence.joined is None:
+        return CauseDiagnosis(ElectionCause.PARTITION, f"{responses_text}, but did not follow its successor")
+    if (late_s := evidence.joined - evidence.successor_served_at) > CUT_OFF_S:
         return CauseDiagnosis(
-            ElectionCause.PARTITION, f"{replies}, but nobody could be elected for {leaderless_s:.1f} s"
+            ElectionCause.PARTITION, f"{responses_text}, but followed its successor {late_s:.1f} s late"
         )
-    text = f"; {away} of {known.voter_count} nodes {'was' if away == 1 else 'were'} away"
-    return CauseDiagnosis(ElectionCause.SPURIOUS, replies + text * bool(away))
+    if evidence.stepped_down and responding_count < quorum_of(evidence.voter_count):
+        seen = f"only {responding_count} of {evidence.voter_count} voters were seen to respond"
+        return CauseDiagnosis(ElectionCause.NODE_GONE, f"the old leader stepped down for lack of a quorum; {seen}")
+    if (leaderless_s := evidence.campaigned_at - evidence.lost_at) > evidence.look_back_s:
+        return CauseDiagnosis(
+            ElectionCause.PARTITION, f"{responses_text}, but nobody could be elected for {leaderless_s:.1f} s"
+        )
+    text = f"; {down_count} of {evidence.voter_count} nodes {'was' if down_count == 1 else 'were'} away"
+    return CauseDiagnosis(ElectionCause.SPURIOUS, responses_text + text * bool(down_count))
 
 
-def _exited_before_new_term(known: ElectionEvidence) -> bool:
+def _exited_before_new_term(evidence: ElectionEvidence) -> bool:
     return any(
-        poll.node == known.old_leader
+        poll.node == evidence.old_leader
         and poll.kind is PollKind.REFUSED
-        and known.lost_at <= poll.sent < known.campaigned_at
-        for poll in known.responses.polls
+        and evidence.lost_at <= poll.sent < evidence.campaigned_at
+        for poll in evidence.responses.polls
     )
 
 
@@ -192,76 +197,78 @@ def _unknown_cause(evidence: str) -> CauseDiagnosis:
     return CauseDiagnosis(ElectionCause.UNKNOWN, evidence)
 
 
-def _silences(replies: Iterable[tuple[float, float]], failed: Sequence[Poll], ends: float) -> Iterator[_Silence]:
-    """Yield the periods between one node's responses, given as (sent, received), up to ``ends``."""
-    bounds: list[tuple[float, float]] = [(ends, ends)]
+def _silences(
+    replies: Iterable[tuple[float, float]], failed_polls: Sequence[Poll], end_time: float
+) -> Iterator[_Silence]:
+    """Yield the periods between one node's responses, given as (sent, received), up to ``end_time``."""
+    bounds: list[tuple[float, float]] = [(end_time, end_time)]
     for sent, came in sorted(replies, reverse=True):
         # a response that came after a later poll's response adds nothing
         if came < bounds[-1][1]:
             bounds.append((sent, came))
-    starts = [poll.sent for poll in failed]
+    starts = [poll.sent for poll in failed_polls]
     for (_, until), (since, _) in pairwise(bounds):
-        yield _Silence(since, until, tuple(failed[bisect_left(starts, since) : bisect_left(starts, until)]))
+        yield _Silence(since, until, tuple(failed_polls[bisect_left(starts, since) : bisect_left(starts, until)]))
 
 
-def _worst_silence(known: ElectionEvidence, node: str) -> _Silence | None:
+def _worst_silence(evidence: ElectionEvidence, node: str) -> _Silence | None:
     """Return the node's silence that best explains the election; None if it was not polled then."""
-    begins = max(known.leading_since, min(known.lost_at, known.campaigned_at) - known.look_back_s)
-    polls = [poll for poll in known.responses.polls if poll.node == node]
+    begins = max(evidence.leading_since, min(evidence.lost_at, evidence.campaigned_at) - evidence.look_back_s)
+    polls = [poll for poll in evidence.responses.polls if poll.node == node]
     failed = sorted((poll for poll in polls if poll.kind is not PollKind.ANSWER), key=lambda poll: poll.sent)
     replies = [(poll.sent, poll.answered) for poll in polls if poll.kind is PollKind.ANSWER]
-    replies += [(sent, came) for by, sent, came in known.responses.writes if by == node]
-    first = min((sent for sent, _ in replies), default=known.campaigned_at)
+    replies += [(sent, came) for by, sent, came in evidence.responses.writes if by == node]
+    first = min((sent for sent, _ in replies), default=evidence.campaigned_at)
     if first > begins:
         # of the time before, only the failed polls are known
         begun = min(begins, failed[0].sent) if failed else begins
         replies.append((begun, begun))
-    ends = max(known.campaigned_at, *(poll.answered for poll in known.responses.polls))
+    ends = max(evidence.campaigned_at, *(poll.answered for poll in evidence.responses.polls))
     return max(
         (
             one
             for one in _silences(replies, failed, ends)
-            if one.until > begins and one.since <= known.campaigned_at - TOO_LATE_S
+            if one.until > begins and one.since <= evidence.campaigned_at - TOO_LATE_S
         ),
         key=lambda one: (one.refused, one.gone, one.seconds),
         default=None,
     )
 
 
-def _others_responded_during(known: ElectionEvidence, own: _Silence) -> bool:
+def _others_responded_during(evidence: ElectionEvidence, leader_silence: _Silence) -> bool:
     return any(
-        poll.node != known.old_leader
+        poll.node != evidence.old_leader
         and poll.kind is PollKind.ANSWER
-        and own.failed_polls[0].sent <= poll.sent < own.until
-        for poll in known.responses.polls
+        and leader_silence.failed_polls[0].sent <= poll.sent < leader_silence.until
+        for poll in evidence.responses.polls
     )
 
 
-def _had_quorum_during(known: ElectionEvidence, silences: Sequence[_Silence]) -> bool:
-    """Return whether the old leader acknowledged a write during all these silences.
-
-    Writes after it was lost don't count: a restarted node votes before it responds to polls.
-    """
+def _had_quorum_during(evidence: ElectionEvidence, silences: Sequence[_Silence]) -> bool:
+    """Return whether the old leader acknowledged a write while all these nodes were silent. Writes after the loss of
+    the leader don't count: a restarted node votes before it responds to polls."""
     since = max(silence.failed_polls[0].sent for silence in silences)
-    until = min(known.lost_at, *(silence.until for silence in silences))
-    return any(by == known.old_leader and since < sent and came < until for by, sent, came in known.responses.writes)
+    until = min(evidence.lost_at, *(silence.until for silence in silences))
+    return any(
+        by == evidence.old_leader and since < sent and came < until for by, sent, came in evidence.responses.writes
+    )
 
 
-def _format_silence(known: ElectionEvidence, silence: _Silence) -> str:
+def _format_silence(evidence: ElectionEvidence, silence: _Silence) -> str:
     """Describe how long the node was silent, counting at most until another node campaigned."""
-    if silence.until <= known.campaigned_at:
+    if silence.until <= evidence.campaigned_at:
         return f"did not answer for {silence.seconds:.1f} s"
-    return f"had not answered for {known.campaigned_at - silence.since:.1f} s when another node campaigned"
+    return f"had not answered for {evidence.campaigned_at - silence.since:.1f} s when another node campaigned"
 
 
-def _format_responses(known: ElectionEvidence, own: _Silence) -> str:
-    since, until = known.campaigned_at - known.look_back_s, known.campaigned_at
-    polled = [one for one in known.responses.polls if one.node == known.old_leader and since <= one.sent < until]
+def _format_responses(evidence: ElectionEvidence, leader_silence: _Silence) -> str:
+    since, until = evidence.campaigned_at - evidence.look_back_s, evidence.campaigned_at
+    polled = [one for one in evidence.responses.polls if one.node == evidence.old_leader and since <= one.sent < until]
     replies = [poll.answered - poll.sent for poll in polled if poll.kind is PollKind.ANSWER]
-    polls = f"polls of the {known.look_back_s:g} s before"
+    polls = f"polls of the {evidence.look_back_s:g} s before"
     if polled and len(replies) == len(polled):
         slowest = f"{max(replies) * 1000:.0f} ms"
         return f"the old leader answered all {len(polled)} {polls}, the slowest after {slowest}"
-    wrote = any(by == known.old_leader and since <= sent < until for by, sent, _ in known.responses.writes)
+    wrote = any(by == evidence.old_leader and since <= sent < until for by, sent, _ in evidence.responses.writes)
     text = f"the old leader answered {len(replies)} of {len(polled)} {polls}{' and took writes' * wrote}"
-    return f"{text}, never silent for more than {own.seconds:.1f} s"
+    return f"{text}, never silent for more than {leader_silence.seconds:.1f} s"

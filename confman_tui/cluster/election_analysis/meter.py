@@ -15,7 +15,7 @@ from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, Fact, Fa
 from confman_tui.settings.fault_kinds import LINK_FAULTS
 
 RECOVERY_LIMIT_S = 60.0
-"""How long to look for the recovery; after that it stays unknown."""
+"""How long to wait for throughput to recover after an election; after that the recovery time stays unknown."""
 FOLLOWING_LIMIT_S = 10.0
 """How long to wait, once the new leader serves, for all nodes to follow it and for the first write."""
 
@@ -75,14 +75,14 @@ class ElectionMeter:
         if self._open_election is not None:
             self._open_election.polled(poll, self._responses)
 
-    def on_agreement(self, on: str | None, since: float | None) -> None:
-        """Record the leader that all nodes name (``on``; None if they differ), and since when. Call after each poll."""
+    def on_agreement(self, leader: str | None, since: float | None) -> None:
+        """Record the leader that all nodes report (None if they differ), and since when. Call after each poll."""
         if not self._faults.isolated:
-            self._agreed_leader = None if on is None or since is None else (on, since)
+            self._agreed_leader = None if leader is None or since is None else (leader, since)
             self._note_agreement()
 
     def on_view(self, view: ClusterView) -> None:
-        """Take the view after a poll. While a node is isolated, the agreement of the others is read from it."""
+        """Record the view after a poll. While a node is isolated, the view shows whether the other nodes agree."""
         self._view, opened = view, self._open_election
         # A fault may be confirmed only after the leader was lost.
         if opened is not None and opened.fault is None and opened.ended is None:
@@ -110,11 +110,11 @@ class ElectionMeter:
             ended = self._on_leader_lost(fact, fact.node, seen)
         elif fact.kind is FactKind.TERM_ADVANCED and fact.term is not None:
             self._term_increases.append((seen, fact.term))
-            self._on_term(seen, fact.term)
+            self._on_term_seen(seen, fact.term)
         elif fact.kind is FactKind.ELECTED:
-            self._on_claim(seen, fact.term)
+            self._on_leadership_claim(seen, fact.term)
         elif fact.kind is FactKind.LEADER_SERVING:
-            self._on_serving(fact, seen)
+            self._on_leader_serving(fact, seen)
         elif (
             fact.kind is FactKind.ALL_AGREE
             and self._open_election is not None
@@ -137,7 +137,7 @@ class ElectionMeter:
         if opened is None or opened.serving is None:
             return ()
         if opened.ended is None:
-            return self._end(opened, now) if self._is_over(opened, now) else ()
+            return self._finish_election(opened, now) if self._is_over(opened, now) else ()
         return self._measure_recovery(opened, now)
 
     def unfinished(self) -> Election | None:
@@ -145,70 +145,70 @@ class ElectionMeter:
         opened = self._open_election
         return self._measure(opened) if opened is not None and opened.ended is None else None
 
-    def _measure(self, opened: OpenElection) -> Election:
-        election = opened.measure(self._writes, self._reads)
+    def _measure(self, open_election: OpenElection) -> Election:
+        election = open_election.measure(self._writes, self._reads)
         voters = [] if self._view is None else [member.label for member in self._view.membership.voters]
-        suspect = self._faults.suspect(opened.lost.at)
-        return opened.with_cause(election, voters, self._responses, suspect, transfers=self._supports_transfer)
+        suspect = self._faults.suspect(open_election.lost.at)
+        return open_election.with_cause(election, voters, self._responses, suspect, transfers=self._supports_transfer)
 
     # Steps of an election
 
-    def _on_leader_lost(self, fact: Fact, node: str, seen: ElectionStep) -> tuple[Election, ...]:
+    def _on_leader_lost(self, fact: Fact, node: str, step: ElectionStep) -> tuple[Election, ...]:
         ended: tuple[Election, ...] = ()
         opened = self._open_election
         if opened is not None and opened.ended is None:
             if opened.serving is None or not opened.has_new_write(self._writes):
                 opened.serving = opened.agree = opened.new_leader = opened.term_after = None
-                opened.last_lost_at = seen.at if node == opened.old_leader else opened.last_lost_at
+                opened.last_lost_at = step.at if node == opened.old_leader else opened.last_lost_at
                 return ()
-            ended = self._end(opened, seen.at)
+            ended = self._finish_election(opened, step.at)
         known = fact.term if fact.term is not None else self._term
         lost_seen = max(fact.at, fact.seen)
         if self._view is not None and all(one.node != node for one in self._view.nodes):
-            seen = ElectionStep(seen.at, seen.at - self._last_sign_of_unlisted(seen.at - seen.uncertainty))
-        self._open_election = opened = OpenElection(None, seen.at - seen.uncertainty, node, known, seen, lost_seen)
+            step = ElectionStep(step.at, step.at - self._unpolled_leader_last_alive_at(step.at - step.uncertainty))
+        self._open_election = opened = OpenElection(None, step.at - step.uncertainty, node, known, step, lost_seen)
         opened.load_since = max(self._load_since, self._undisturbed_since)
-        opened.last_lost_at, opened.leading_since = seen.at, self._leading_since
+        opened.last_lost_at, opened.leading_since = step.at, self._leading_since
         self._attribute_to_fault(opened)
         return ended
 
-    def _last_sign_of_unlisted(self, last_named: float) -> float:
-        """Return when a leader that we don't poll last worked. Only a write proves it: followers name dead leaders."""
-        written = self._writes.last_ack_before(last_named) or 0.0
-        return min(last_named, max(written, last_named - self._election_timeout_s, self._leading_since))
+    def _unpolled_leader_last_alive_at(self, last_reported_at: float) -> float:
+        """Return when an unpolled leader last worked. Only a write proves that: followers report dead leaders too."""
+        written = self._writes.last_ack_before(last_reported_at) or 0.0
+        return min(last_reported_at, max(written, last_reported_at - self._election_timeout_s, self._leading_since))
 
-    def _attribute_to_fault(self, opened: OpenElection) -> None:
-        opened.fault = self._faults.blame(opened.old_leader, opened.lost.at)
-        if opened.fault is not None and opened.fault.command is None:
+    def _attribute_to_fault(self, election: OpenElection) -> None:
+        election.fault = self._faults.blame(election.old_leader, election.lost.at)
+        if election.fault is not None and election.fault.command is None:
             # a command takes effect at some later time, so the leader's last sign of life stays the origin
-            opened.origin = opened.fault.at
-        elif opened.fault is not None and opened.fault.kind in LINK_FAULTS and opened.fault.command is not None:
+            election.origin = election.fault.at
+        elif election.fault is not None and election.fault.kind in LINK_FAULTS and election.fault.command is not None:
             # a leader that is cut off may still claim to lead after its successor's first write
-            opened.origin = min(opened.origin, opened.fault.command.returned or opened.origin)
+            election.origin = min(election.origin, election.fault.command.returned or election.origin)
         for seen, term in self._term_increases:
-            if seen.at >= opened.origin - SLACK_S:
-                self._on_term(seen, term)
+            if seen.at >= election.origin - SLACK_S:
+                self._on_term_seen(seen, term)
 
-    def _on_term(self, seen: ElectionStep, term: int) -> None:
+    def _on_term_seen(self, step: ElectionStep, term: int) -> None:
         opened = self._open_election
         if opened is not None and opened.ended is None and opened.term is None and term > (opened.term_before or -1):
-            opened.term = seen
+            opened.term = step
 
-    def _on_claim(self, seen: ElectionStep, term: int | None) -> None:
+    def _on_leadership_claim(self, step: ElectionStep, term: int | None) -> None:
         opened = self._open_election
         if opened is None or opened.ended is not None:
             return
-        opened.claim = opened.claim or seen
+        opened.claim = opened.claim or step
         if term is not None:
-            self._on_term(seen, term)
+            self._on_term_seen(step, term)
 
-    def _on_serving(self, fact: Fact, seen: ElectionStep) -> None:
+    def _on_leader_serving(self, fact: Fact, step: ElectionStep) -> None:
         self._leading_since, self._term = fact.at, fact.term
         opened = self._open_election
         if opened is None or opened.ended is not None:
             return
-        self._on_claim(seen, fact.term)
-        opened.serving, opened.serving_seen = seen, fact.seen or fact.at
+        self._on_leadership_claim(step, fact.term)
+        opened.serving, opened.serving_seen = step, fact.seen or fact.at
         opened.new_leader, opened.term_after = fact.node, fact.term
         self._note_agreement()
 
@@ -225,37 +225,37 @@ class ElectionMeter:
             claimed = opened.claim or opened.serving
             opened.agree = ElectionStep(max(since, claimed.at), opened.serving.uncertainty)
 
-    def _is_over(self, opened: OpenElection, now: float) -> bool:
-        given_up = now - opened.serving_seen > FOLLOWING_LIMIT_S
+    def _is_over(self, open_election: OpenElection, now: float) -> bool:
+        given_up = now - open_election.serving_seen > FOLLOWING_LIMIT_S
         tried = self._writes.last_started
-        unwritten = tried is None or tried < opened.origin - SLACK_S
-        quiet = unwritten and now - opened.serving_seen > 1.0
-        settled = opened.agree is not None or bool(self._faults.isolated) or opened.term_after is None
-        return given_up or (settled and (quiet or opened.has_new_write(self._writes)))
+        unwritten = tried is None or tried < open_election.origin - SLACK_S
+        quiet = unwritten and now - open_election.serving_seen > 1.0
+        settled = open_election.agree is not None or bool(self._faults.isolated) or open_election.term_after is None
+        return given_up or (settled and (quiet or open_election.has_new_write(self._writes)))
 
-    def _end(self, opened: OpenElection, now: float) -> tuple[Election, ...]:
-        opened.ended = self._measure(opened)
-        first = opened.ended.first_write_s
-        self._undisturbed_since = now if first is None else opened.origin + first
-        return (opened.ended,)
+    def _finish_election(self, open_election: OpenElection, now: float) -> tuple[Election, ...]:
+        open_election.ended = self._measure(open_election)
+        first = open_election.ended.first_write_s
+        self._undisturbed_since = now if first is None else open_election.origin + first
+        return (open_election.ended,)
 
-    def _measure_recovery(self, opened: OpenElection, now: float) -> tuple[Election, ...]:
-        ended = opened.ended
+    def _measure_recovery(self, open_election: OpenElection, now: float) -> tuple[Election, ...]:
+        ended = open_election.ended
         assert ended is not None
         first = ended.first_write_s
-        if first is None or now - (opened.origin + first) > RECOVERY_LIMIT_S + MAX_SPAN_S:
+        if first is None or now - (open_election.origin + first) > RECOVERY_LIMIT_S + MAX_SPAN_S:
             self._open_election = None
             return ()
         history = self._writes.history
-        outage = opened.origin + min(0.0, first - (ended.without_writes_s or 0.0))
-        rate = rate_before(history, outage, opened.load_since)
+        outage = open_election.origin + min(0.0, first - (ended.without_writes_s or 0.0))
+        rate = rate_before(history, outage, open_election.load_since)
         if rate is None:
             self._open_election = None
             return ()
-        at = recovered_at(history, opened.origin + first, rate, now - SETTLE_S)
+        at = recovered_at(history, open_election.origin + first, rate, now - SETTLE_S)
         if at is None:
             return ()
         self._open_election = None
-        seconds = at - opened.origin
-        missed = rate * seconds - history.count_between(opened.origin, at)
-        return (replace(self._measure(opened), recover90_s=seconds, writes_missed=max(0.0, missed)),)
+        seconds = at - open_election.origin
+        missed = rate * seconds - history.count_between(open_election.origin, at)
+        return (replace(self._measure(open_election), recover90_s=seconds, writes_missed=max(0.0, missed)),)

@@ -33,7 +33,7 @@ class ElectionStep:
 @dataclass(slots=True)
 class OpenElection:
     """An election in progress. Its steps are: leader ``lost``, higher ``term`` seen, a node's ``claim`` to lead, new
-    leader ``serving``, and all nodes ``agree``. All times are absolute."""
+    leader ``serving``, and all nodes ``agree``. Times are absolute; ``*_seen_at`` is when a step's response arrived."""
 
     fault: Fault | None
     origin: float
@@ -42,7 +42,6 @@ class OpenElection:
     term_before: int | None
     lost: ElectionStep
     lost_seen: float
-    """When the response that showed the loss arrived."""
     term: ElectionStep | None = None
     claim: ElectionStep | None = None
     serving: ElectionStep | None = None
@@ -63,7 +62,7 @@ class OpenElection:
     left: bool = False
     """Whether the old leader left the cluster, or exited after stepping down."""
     responses: RecentResponses | None = None
-    """The responses around the first sign of another leader, once they are complete."""
+    """The polls and writes around the successor's `campaign`; None until they are all collected."""
 
     def polled(self, poll: Poll, log: ResponseLog) -> None:
         if poll.node == self.old_leader and self.joined is None:
@@ -135,12 +134,13 @@ class OpenElection:
         )
 
     def with_cause(
-        self, election: Election, voters: Collection[str], log: ResponseLog, suspect: str, *, transfers: bool
+        self, election: Election, voters: Collection[str], log: ResponseLog, suspected_action: str, *, transfers: bool
     ) -> Election:
-        """Return the election with its cause, if known. ``transfers``: whether the system's leaders can hand over."""
+        """Return the election with its cause, if known. ``suspected_action`` describes anything this program did that
+        may have caused it; ``transfers`` is whether the system supports leadership transfers."""
         if election.stalled:
             return election
-        fault, known = self.fault, self._evidence(voters, log, suspect)
+        fault, known = self.fault, self._evidence(voters, log, suspected_action)
         handover = transfer_evidence(known, election) if transfers and known is not None else ""
         if fault is not None:
             of = "the old leader" if fault.node == self.old_leader else "another node, which left no quorum"
@@ -153,7 +153,7 @@ class OpenElection:
         found = diagnose_cause(known)
         return replace(election, cause=found.cause, evidence=found.evidence)
 
-    def _evidence(self, voters: Collection[str], log: ResponseLog, suspect: str) -> ElectionEvidence | None:
+    def _evidence(self, voters: Collection[str], log: ResponseLog, suspected_action: str) -> ElectionEvidence | None:
         recent = self.responses or log.snapshot()
         if self.serving is None or self.campaign is None or not recent.polls:
             return None
@@ -167,16 +167,17 @@ class OpenElection:
             self.serving.at,
             self.joined,
             replace(recent, polls=polls),
-            suspect,
+            suspected_action,
             log.look_back_s,
             self.stepped_down,
             self.left,
         )
 
 
-def _reads_between(stretches: Iterable[tuple[float, float, int, int]], since: float, until: float) -> tuple[int, int]:
+def _reads_between(intervals: Iterable[tuple[float, float, int, int]], since: float, until: float) -> tuple[int, int]:
+    """Return (succeeded, failed) reads in the period, from intervals of (start, end, succeeded, failed)."""
     ok = failed = 0.0
-    for start, end, some_ok, some_failed in stretches:
+    for start, end, some_ok, some_failed in intervals:
         length = end - start
         within = min(end, until) - max(start, since)
         share = within / length if length > 0 else float(since <= start <= until)

@@ -1,4 +1,4 @@
-"""Finds members that contradict each other on the members, the leader or the data. Pure."""
+"""Finds members that disagree about the member list, the leader or the data. Pure."""
 
 from __future__ import annotations
 
@@ -20,7 +20,6 @@ class Agreement:
 
     def __init__(self) -> None:
         self.lists = ListComparison()
-        """Finds contradictions between the member lists that the nodes report."""
         self.hashes: Mapping[str, int] = {}
         """Each member's hash of the data at one revision, by member name."""
         self._revisions: dict[tuple[str, str], tuple[int | None, int | None, int | None]] = {}
@@ -29,7 +28,7 @@ class Agreement:
     def compare(
         self, members: Sequence[EndpointReports], membership: Membership, now: float
     ) -> tuple[dict[str, Conflict], set[str]]:
-        """Return the conflicts by member name, and the members whose difference may be only momentary."""
+        """Return the conflicts by member name, and the names of members whose disagreement may be only momentary."""
         suspects: set[str] = set()
         split: set[str] = set()
         serving_apart: set[str] = set()

@@ -22,16 +22,14 @@ def assess(
     may_serve: bool = False,
     other_findings: Iterable[HealthFinding] = (),
 ) -> ClusterHealth:
-    """Return the cluster's health according to the evidence about all members, listed or not.
-
-    ``may_serve``: a request has succeeded since the members' states last changed, or the first is still under way.
-    Members that we can't reach are then no evidence of an outage.
-    """
-    failures = [*_contradictions(members), *_outage(members, has_leader, may_serve)]
+    """Return the cluster's health according to the evidence about all members, with or without an endpoint.
+    ``may_serve``: a request has succeeded since the members' states last changed, or the first check is still pending.
+    Unreachable members are then no evidence of an outage."""
+    failures = [*_contradiction_findings(members), *_outage_findings(members, has_leader, may_serve)]
     findings = [
         *failures,
         *(finding for member in members for finding in _member_findings(member, has_leader)),
-        *(_broken_links(members) if has_leader else ()),
+        *(_broken_link_findings(members) if has_leader else ()),
         *other_findings,
     ]
     operating = has_leader and not failures
@@ -44,15 +42,15 @@ def assess(
     )
 
 
-def spare_failures(members: Sequence[MemberHealth], without: Collection[str] = (), *, optimistic: bool = False) -> int:
-    """Return how many more voters may fail and leave a working, fully connected quorum; -1 if there is none.
-
-    Fewer links can be enough for Raft, but not if the only member that reaches the others has the shortest log. Members
-    named in ``without`` count as failed; ``optimistic`` counts what is unknown as working.
-    """
+def spare_failures(
+    members: Sequence[MemberHealth], assumed_failed: Collection[str] = (), *, optimistic: bool = False
+) -> int:
+    """Return how many more voters may fail and leave a working, fully connected quorum; -1 if there is none. Fewer
+    links can be enough for Raft, but not if the only member that reaches the others has the shortest log.
+    ``assumed_failed`` names members to count as failed; ``optimistic`` counts unknown members and links as working."""
     quorum = quorum_of(sum(member.voter for member in members))
     working = [one for one in members if one.voter and (one.works is not False if optimistic else one.works)]
-    names = frozenset(member.name for member in working).difference(without)
+    names = frozenset(member.name for member in working).difference(assumed_failed)
     broken = {
         frozenset((member.name, peer))
         for member in working
@@ -71,7 +69,7 @@ def spare_failures(members: Sequence[MemberHealth], without: Collection[str] = (
     return spare(names)
 
 
-def _contradictions(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
+def _contradiction_findings(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
     advice = {
         Problem.SPLIT_BRAIN: "Stop the clients' writes, and keep one half: wipe the other's members and add them anew.",
         Problem.MEMBERS_DISAGREE: "Was a new cluster forced (--force-new-cluster, peers.json)? Keep the members with "
@@ -82,7 +80,7 @@ def _contradictions(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
         yield HealthFinding(kind, Severity.CRITICAL, text, advice[kind])
 
 
-def _outage(members: Sequence[MemberHealth], has_leader: bool, may_serve: bool) -> Iterator[HealthFinding]:
+def _outage_findings(members: Sequence[MemberHealth], has_leader: bool, may_serve: bool) -> Iterator[HealthFinding]:
     """Yield any outage. Voters are counted first: a leader without a quorum claims to lead for some seconds."""
     voters = [member for member in members if member.voter]
     quorum, down = quorum_of(len(voters)), sum(member.role is Role.DOWN for member in voters)
@@ -126,7 +124,7 @@ def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthF
         yield HealthFinding(Problem.MEMBER_NOT_READY, Severity.DEGRADED, text, advice, name)
 
 
-def _broken_links(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
+def _broken_link_findings(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
     for one, other in combinations((member for member in members if member.role is not Role.DOWN), 2):
         if other.name in one.evidence.cut_from or one.name in other.evidence.cut_from:
             text = f"the link between {one.name} and {other.name} is down"

@@ -19,7 +19,7 @@ FIRST_ROUND_S: Final = 2.0
 
 
 class BalancedMembers:
-    """Attributes each response to the member that gave it."""
+    """The members behind load balancers (``endpoints``). Attributes each response to the member that gave it."""
 
     def __init__(self) -> None:
         self.endpoints: set[str] = set()
@@ -37,7 +37,7 @@ class BalancedMembers:
         return {one: self._reports[one.raft_id] for one in membership.members if one.raft_id in self._reports}
 
     def awaits(self, members: Iterable[MemberHealth], now: float) -> bool:
-        """Return whether a member that has not responded yet may do so within the first moments."""
+        """Return whether some member has not responded yet, and `FIRST_ROUND_S` is not over."""
         early = self._first_at is not None and now - self._first_at < FIRST_ROUND_S
         return early and any(member.evidence.responds is None for member in members)
 

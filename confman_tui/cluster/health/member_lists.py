@@ -1,4 +1,4 @@
-"""Finds member lists that contradict each other, and tells them from lists that are only outdated. Pure."""
+"""Finds member lists that contradict each other, as opposed to lists that are only outdated. Pure."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from confman_tui.core.quorum import quorum_of
 
 
 class ListComparison:
-    """Compares the nodes' member lists. A mere difference proves nothing: a lagging or cut-off member has one too."""
+    """Compares the nodes' member lists. A mere difference proves nothing: lagging or cut-off members differ too."""
 
     def __init__(self) -> None:
         self.pending = False
@@ -22,7 +22,7 @@ class ListComparison:
         """The voters that were seen to leave while a quorum stayed."""
 
     def compare(self, members: Sequence[EndpointReports], membership: Membership, now: float) -> dict[str, str]:
-        """Return the lasting contradiction in which each member takes part, by its name."""
+        """Return a description of each lasting contradiction, keyed by the names of the members involved."""
         self._track_departures({member.raft_id for member in membership.voters if membership.reported})
         listing = [member for member in members if member.poll and member.poll.listed]
         found = {
@@ -44,7 +44,7 @@ class ListComparison:
         self._voters = voters
 
     def _contradiction(self, one: EndpointReports, other: EndpointReports, now: float) -> str:
-        """Describe how a member that serves contradicts another one; empty if the other may just be behind."""
+        """Describe how serving member ``one`` contradicts ``other``; empty if ``other`` may just be lagging."""
         assert one.poll is not None
         assert other.poll is not None
         own, others = set(one.listed.raft_ids), set(other.listed.raft_ids)

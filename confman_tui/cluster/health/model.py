@@ -1,4 +1,4 @@
-"""The health of a cluster at one moment. Text from servers in it is printable ASCII."""
+"""The data classes for a cluster's health at one moment. All server-supplied text in them is printable ASCII."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ HEALTH_SIGNALS: Final = ("responds", "serves", "progresses", "connected", "agree
 class Health(StrEnum):
     HEALTHY = "healthy"
     DEGRADED = "degraded"
-    """It accepts writes, but a member or a link does not work, or a limit is exceeded."""
+    """The cluster accepts writes, but a member or a link does not work, or a limit is exceeded."""
     UNAVAILABLE = "unavailable"
-    """It accepts no writes, or its members contradict each other."""
+    """The cluster accepts no writes, or its members contradict each other."""
 
 
 class Role(StrEnum):
@@ -25,10 +25,10 @@ class Role(StrEnum):
     FOLLOWER = "follower"
     LEARNER = "learner"
     NOT_READY = "not_ready"
-    """It responds, but neither leads nor follows a working leader."""
+    """The member responds, but neither leads nor follows a working leader."""
     DOWN = "down"
     UNKNOWN = "unknown"
-    """It has no endpoint, or does not report its status."""
+    """The member has no endpoint, or does not report its status."""
     PROXY = "proxy"
     """An endpoint that forwards requests: a Consul client agent or a load balancer."""
     REMOVED = "removed"
@@ -42,7 +42,7 @@ class Severity(StrEnum):
     """The cluster is unavailable."""
     DEGRADED = "degraded"
     WARNING = "warning"
-    """It deserves attention, but the cluster is healthy."""
+    """The finding deserves attention, but the cluster is healthy."""
     INFO = "info"
     """Something could not be observed."""
 
@@ -97,7 +97,7 @@ class MemberEvidence:
 
     responds: bool | None = None
     serves: bool | None = None
-    """Whether a linearizable request through it succeeded."""
+    """Whether a linearizable request through the member succeeded."""
     progresses: bool | None = None
     """Whether its applied index follows the leader's commit index."""
     connected: bool | None = None
@@ -144,7 +144,7 @@ class MemberHealth:
 
     @property
     def works(self) -> bool | None:
-        """Whether a quorum can rely on the member, links aside; None while a signal that it offers is unknown."""
+        """Whether the member counts towards a quorum, ignoring links; None if an observable signal is unknown."""
         evidence = self.evidence
         signs = {sign: getattr(evidence, sign) for sign in HEALTH_SIGNALS if sign != "connected"}
         if self.role in (Role.DOWN, Role.NOT_READY, Role.REMOVED) or False in signs.values():
@@ -184,7 +184,7 @@ class ClusterHealth:
     settled: bool = True
     """False while observing for longer may still change the result."""
     data_not_compared: str = ""
-    """Why `status` did not compare the members' data."""
+    """Why the ``status`` command did not compare the members' data; empty otherwise."""
     data_comparison: str = ""
     """The state of the latest comparison of data hashes that was requested in the TUI."""
 
@@ -206,7 +206,7 @@ class ClusterHealth:
 
     @property
     def not_checked(self) -> tuple[str, ...]:
-        """The unknown health signals, each with the voters concerned unless it applies to all."""
+        """Names of skipped checks and unknown `HEALTH_SIGNALS`, with the voters affected unless all are."""
         voters = [member for member in self.members if member.endpoint and member.voter and member.works is not False]
         unknown = {sign: [one.name for one in voters if getattr(one.evidence, sign) is None] for sign in HEALTH_SIGNALS}
         signs = [
@@ -217,6 +217,7 @@ class ClusterHealth:
 
     @property
     def size_assumed(self) -> bool:
+        """Whether the member list is unknown, so that each endpoint is assumed to be a member."""
         return any(member.id == member.endpoint for member in self.members)
 
     def member(self, endpoint: str) -> MemberHealth | None:

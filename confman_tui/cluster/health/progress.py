@@ -17,7 +17,7 @@ class CommitCounter:
         self._readings: deque[tuple[float, int]] = deque(maxlen=_MAX_READINGS)
 
     def add(self, at: float, count: int) -> None:
-        """Add a reading. A lower count means that the member has restarted."""
+        """Add the member's commit count at time ``at``. A lower count than before means that the member restarted."""
         if self._readings and count < self._readings[-1][1]:
             self._readings.clear()
         self._readings.append((at, count))
@@ -34,9 +34,9 @@ class CommitCounter:
         """Return the time of the earliest reading above this index; infinite if there is none."""
         return next((at for at, count in self._readings if count > index), inf)
 
-    def lag_of(self, applied: int, read_at: float) -> int | None:
+    def lag_of(self, applied_index: int, read_at: float) -> int | None:
         """Return how many entries a member was behind at ``read_at``. Entries committed later don't count."""
         for at, count in reversed(self._readings):
-            if at <= read_at + SAME_ROUND_S or count <= applied:
-                return max(0, count - applied)
+            if at <= read_at + SAME_ROUND_S or count <= applied_index:
+                return max(0, count - applied_index)
         return None

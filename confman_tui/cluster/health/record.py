@@ -1,4 +1,4 @@
-"""The findings of a whole watch or run, with bounded memory."""
+"""Accumulates the health findings of a whole run or ``watch`` command, with bounded memory."""
 
 from __future__ import annotations
 
@@ -30,8 +30,6 @@ def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
 
 
 class HealthRecord:
-    """Accumulates the findings of successive assessments."""
-
     def __init__(self) -> None:
         self.latest: ClusterHealth | None = None
         self._seen: dict[tuple[Problem, Severity, str], SeenFinding] = {}

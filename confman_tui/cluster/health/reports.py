@@ -12,19 +12,21 @@ from confman_tui.cluster.states import ListedVoters, MemberCheck, Poll, PollKind
 from confman_tui.systems.vitals import Vitals
 
 STALE_S: Final = 30.0
-"""Older reports are no evidence, and are no longer shown."""
+"""Polls, checks and scrapes older than this are not used as evidence, and not shown."""
 DOUBT_S: Final = 1.5
 """How long a health signal must look bad before it counts as failed: busy machines have brief hiccups."""
 STALLED_S: Final = 4.0
-"""A member that is behind and applies nothing for this long does not progress."""
+"""A lagging member that applies nothing for this long counts as stalled."""
 
 
 @dataclass(slots=True)
 class EndpointReports:
+    """One endpoint's latest poll, linearizable read (``check``), status data (``vitals``) and metrics, with the times
+    of their changes. ``metrics_hint`` tells the user how to enable metrics that the node refused."""
+
     name: str = ""
     poll: Poll | None = None
     named_since: float = inf
-    """Since when the node has reported its current leader."""
     failed_at: float = -inf
     failing_since: float = -inf
     """When the first poll of the latest series of failed ones ended."""
@@ -44,13 +46,11 @@ class EndpointReports:
     metrics_hint: str = ""
     scraped: bool = False
     missing_since: dict[str, float] = field(default_factory=dict)
-    """By member ID, when it first reported that a connection was lost."""
+    """For each peer's member ID, when the node first reported the connection as lost."""
     peers_since: float = inf
-    """When its metrics first listed its connected peers."""
     live_peers: tuple[str, ...] = ()
     live_peers_at: float = -inf
     listed: ListedVoters = field(default_factory=ListedVoters)
-    """The voters in the member list that the node last reported."""
     listed_index: int | None = None
     """The first commit index that it reported together with its present list of voters."""
     commits: CommitCounter = field(default_factory=CommitCounter)
@@ -99,14 +99,14 @@ class EndpointReports:
 
     @property
     def checks_show_nothing(self) -> bool:
-        """Whether it was checked, but has neither served nor failed a request."""
+        """Whether the node was checked, but no linearizable request has clearly succeeded or failed."""
         return self.check.at > 0 and self.check.serves is None and self.served_at == -inf and not self.failed_checks
 
     def has_applied(self, index: int | None) -> bool:
         return index is not None and (self.vitals.applied_index or 0) >= index
 
     def responds_without_status(self) -> bool | None:
-        """Return whether a node whose polls time out responds to other requests; None at first."""
+        """Return whether a node whose polls time out responds to other requests; None within `DOUBT_S`."""
         if self.failed_at - self.failing_since < DOUBT_S:
             return None
         return self.check.responded_at >= max(self.check.at, self.failing_since)

@@ -28,20 +28,20 @@ def check_alarms(
 
 def check_limits(member: MemberHealth, limits: HealthLimits) -> Iterator[HealthFinding]:
     name = member.name
-    if (limit := limits.lag_entries) and (severity := _exceeded(member.lag_entries, limit)):
+    if (limit := limits.lag_entries) and (severity := _severity_if_exceeded(member.lag_entries, limit)):
         text = f"{name} is {member.lag_entries:,} entries behind (limit {limit.warning:,.0f})"
         yield HealthFinding(Problem.LAG, severity if member.voter else Severity.WARNING, text, limit.advice, name)
-    if (limit := limits.quota_share) and (severity := _exceeded(member.quota_share, limit)):
+    if (limit := limits.quota_share) and (severity := _severity_if_exceeded(member.quota_share, limit)):
         text = f"{name}'s database is at {member.quota_share:.0%} of its quota"
         text += f" ({format_size(member.db_in_use_bytes)} of it in use)" if member.db_in_use_bytes else ""
         yield HealthFinding(Problem.QUOTA, severity, text, limit.advice, name)
     limit = limits.fsync_p99_ms if member.fsyncs >= MIN_FSYNCS else None
-    if limit and (severity := _exceeded(member.fsync_p99_ms, limit)):
+    if limit and (severity := _severity_if_exceeded(member.fsync_p99_ms, limit)):
         text = f"{name}'s WAL fsync p99 is {member.fsync_p99_ms:.1f} ms (should be under {limit.warning:g} ms)"
         yield HealthFinding(Problem.SLOW_FSYNC, severity, text, limit.advice, name)
 
 
-def _exceeded(value: float | None, limit: Limit) -> Severity | None:
+def _severity_if_exceeded(value: float | None, limit: Limit) -> Severity | None:
     if value is None or value <= limit.warning:
         return None
     return Severity.DEGRADED if value > limit.degraded else Severity.WARNING

@@ -1,4 +1,4 @@
-"""Collects the evidence about each member from polls, checks, scrapes and the load's successes."""
+"""Collects the evidence about each member from polls, linearizable reads, metrics and acknowledged writes."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ from confman_tui.cluster.states import (
 from confman_tui.systems.interface import line
 from confman_tui.systems.vitals import Alarm, HealthLimits
 
-_ROLES: Final = {
+_ROLE_BY_STATE: Final = {
     **dict.fromkeys(NO_RESPONSE_STATES, Role.DOWN),
     NodeState.UNKNOWN: Role.UNKNOWN,
     NodeState.LEADER: Role.LEADER,
@@ -50,7 +50,7 @@ _ROLES: Final = {
     NodeState.PROXY: Role.PROXY,
     NodeState.REMOVED: Role.REMOVED,
 }
-_NONE_SEEN_TO_SERVE: Final = HealthFinding(
+_ALL_CHECKS_REFUSED_FINDING: Final = HealthFinding(
     Problem.NOT_OBSERVED,
     Severity.DEGRADED,
     "no member was seen to serve: all refused the read that checks it",
@@ -76,6 +76,7 @@ class HealthTracker:
         self._lock = RLock()
 
     def take_poll(self, poll: Poll) -> bool:
+        """Record a poll; return whether the node's alarms or the result of its linearizable read changed."""
         with self._lock:
             reports = self._reports[poll.node]
             alarms, served = set(reports.vitals.alarms or ()), reports.check.serves
@@ -88,14 +89,14 @@ class HealthTracker:
         with self._lock:
             self._reports[scrape.node].take_scrape(scrape)
 
-    def take_successes(self, sent: Mapping[str, float]) -> None:
-        """Note, by endpoint, when the latest acknowledged write was sent."""
+    def take_successes(self, sent_at: Mapping[str, float]) -> None:
+        """Record when each endpoint's latest acknowledged write was sent."""
         with self._lock:
-            for endpoint in sent.keys() & self._reports.keys():
-                self._reports[endpoint].served_at = max(self._reports[endpoint].served_at, sent[endpoint])
+            for endpoint in sent_at.keys() & self._reports.keys():
+                self._reports[endpoint].served_at = max(self._reports[endpoint].served_at, sent_at[endpoint])
 
     def take_live_peers(self, endpoint: str, member_ids: tuple[str, ...], at: float) -> None:
-        """Note which members an endpoint is in contact with: the only evidence about unlisted members."""
+        """Record the members that an endpoint is connected to: the only evidence about members without an endpoint."""
         with self._lock:
             reports = self._reports[endpoint]
             reports.live_peers, reports.live_peers_at = member_ids, at
@@ -119,7 +120,7 @@ class HealthTracker:
             ready = [self._reports[url] for url in view.ready]
             refused = bool(ready) and all(one.checks_show_nothing for one in ready)
             findings = [
-                *([_NONE_SEEN_TO_SERVE] if refused and has_leader else ()),
+                *([_ALL_CHECKS_REFUSED_FINDING] if refused and has_leader else ()),
                 *rules.check_alarms(self._alarms, members, self._limits),
                 *(finding for member in members for finding in rules.check_limits(member, self._limits)),
                 *rules.check_certificates(self.expiries, view.at),
@@ -159,6 +160,7 @@ class HealthTracker:
     def _assess_members(
         self, view: ClusterView, up: Sequence[EndpointReports], commits: CommitCounter, may_serve: bool
     ) -> list[MemberHealth]:
+        """Assess all members. ``up``: the responding nodes' reports; ``may_serve``: see `assessment.assess`."""
         for url, name in short_names([node.node for node in view.nodes]).items():
             member, reports = view.membership.member(url), self._reports[url]
             reports.name = _unique_name(member, view) if member and view.membership.reported else reports.name or name
@@ -168,19 +170,19 @@ class HealthTracker:
         members = []
         for node in view.nodes:
             follows_unreachable = may_serve and node.state is NodeState.FOLLOWER_OF_DEAD
-            listed = self._assess_listed(
+            listed = self._assess_endpoint(
                 replace(node, state=NodeState.FOLLOWER) if follows_unreachable else node, view, commits
             )
             conflict = conflicts.get(listed.name)
             follows = node.state not in NO_RESPONSE_STATES and listed.role is not Role.NOT_READY
             agrees = False if conflict else (follows and listed.name not in suspects) or None
             members.append(replace(listed, evidence=replace(listed.evidence, agrees=agrees, conflict=conflict)))
-        members += [self._assess_unlisted(member, view, up, members) for member in view.membership.unlisted]
+        members += [self._assess_without_endpoint(member, view, up, members) for member in view.membership.unlisted]
         voters = [member for member in members if member.voter and member.role is not Role.DOWN]
         cut = {frozenset(pair) for pair in self.cut_links()}
-        return [self._with_links(one, voters, cut, view.at) if one in voters else one for one in members]
+        return [self._with_link_evidence(one, voters, cut, view.at) if one in voters else one for one in members]
 
-    def _assess_listed(self, node: NodeView, view: ClusterView, commits: CommitCounter) -> MemberHealth:
+    def _assess_endpoint(self, node: NodeView, view: ClusterView, commits: CommitCounter) -> MemberHealth:
         reports, member = self._reports[node.node], view.membership.member(node.node)
         role, error, responds = self._state(node, view)
         voter, member_id = (member.voter, member.id) if member is not None else (False, "")
@@ -214,7 +216,7 @@ class HealthTracker:
 
     def _state(self, node: NodeView, view: ClusterView) -> tuple[Role, str, bool | None]:
         """Return a node's role, what is wrong with its status, and whether it responds."""
-        role = _ROLES.get(node.state, Role.NOT_READY)
+        role = _ROLE_BY_STATE.get(node.state, Role.NOT_READY)
         if role is Role.NOT_READY:
             return role, _error_text(node), True
         if role is not Role.DOWN:
@@ -229,22 +231,22 @@ class HealthTracker:
             responds,
         )
 
-    def _assess_unlisted(
-        self, member: Member, view: ClusterView, up: Sequence[EndpointReports], listed: Sequence[MemberHealth]
+    def _assess_without_endpoint(
+        self, member: Member, view: ClusterView, responding: Sequence[EndpointReports], polled: Sequence[MemberHealth]
     ) -> MemberHealth:
         """Assess a member that has no endpoint. It is down if no peer is connected to it; an open connection proves
         nothing, since the process may be frozen."""
         behind = self._balanced_members.recent(view.membership, view.at)
         contacts = [
             reports.live_peers
-            for reports in up
+            for reports in responding
             if view.at - reports.live_peers_at < STALE_S and self._is_attributable(reports, behind)
         ]
         role, error, evidence = Role.UNKNOWN, "", MemberEvidence()
         if member.label == view.leader:
             role = Role.LEADER
             if self._has_checks:
-                served = any(one.evidence.serves for one in listed) or None
+                served = any(one.evidence.serves for one in polled) or None
                 evidence = MemberEvidence(
                     serves=served, unobservable=tuple(sign for sign in HEALTH_SIGNALS if sign != "serves")
                 )
@@ -256,18 +258,18 @@ class HealthTracker:
         known = MemberHealth(name, None, role, member.voter, member.id, alarms=alarms, error=error, evidence=evidence)
         return with_response(known, behind[member]) if member in behind else known
 
-    def _is_attributable(self, reports: EndpointReports, behind: Iterable[Member]) -> bool:
-        """Return whether the member behind these metrics is known. It omits itself from its list of peers."""
+    def _is_attributable(self, reports: EndpointReports, balanced_members: Iterable[Member]) -> bool:
+        """Return whether it is known which member sent these metrics: a member omits itself from its list of peers."""
         if (
             reports.poll is None
             or reports.poll.node not in self._balanced_members.endpoints
             or reports.metrics.live_peers is None
         ):
             return True
-        return any(member.id not in reports.live_peers for member in behind)
+        return any(member.id not in reports.live_peers for member in balanced_members)
 
-    def _with_links(
-        self, member: MemberHealth, voters: Sequence[MemberHealth], cut: set[frozenset[str]], now: float
+    def _with_link_evidence(
+        self, member: MemberHealth, voters: Sequence[MemberHealth], cut_links: set[frozenset[str]], now: float
     ) -> MemberHealth:
         links, awaited = {}, []
         for peer in (voter for voter in voters if voter is not member):
@@ -280,7 +282,7 @@ class HealthTracker:
                 if other.id and other.id != other.endpoint  # without a member list, the IDs are not known
             ]
             missed_s = [seconds for reaches, seconds in said if reaches is False]
-            if {member.endpoint, peer.endpoint} in cut or max(missed_s, default=0.0) >= DOUBT_S:
+            if {member.endpoint, peer.endpoint} in cut_links or max(missed_s, default=0.0) >= DOUBT_S:
                 links[peer.name] = False
             elif not missed_s and any(reaches for reaches, _ in said):
                 links[peer.name] = True
@@ -296,7 +298,7 @@ class HealthTracker:
 
 
 def _unique_name(member: Member, view: ClusterView) -> str:
-    """Return a unique name for the member, since etcd allows duplicates."""
+    """Return the member's name, with the start of its ID if another member has the same name, as etcd allows."""
     shared = sum(other.name == member.name for other in view.membership.members) > 1
     return f"{member.name}-{member.id[:6]}" if shared else member.name
 

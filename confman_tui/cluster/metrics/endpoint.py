@@ -52,8 +52,8 @@ def _health_metrics(health: ClusterHealth) -> Iterator[Metric]:
 
 
 class _WatchCollector(Collector):
-    def __init__(self, watched: WatchSummary, request_count: Callable[[], int], clock: Clock) -> None:
-        self._summary, self._request_count, self._clock = watched, request_count, clock
+    def __init__(self, summary: WatchSummary, request_count: Callable[[], int], clock: Clock) -> None:
+        self._summary, self._request_count, self._clock = summary, request_count, clock
         self._lock = Lock()
         self._causes: dict[float, ElectionCause] = {}
         self._without_leader_s = 0.0
@@ -74,7 +74,7 @@ class _WatchCollector(Collector):
         yield from self._counters()
 
     def _counters(self) -> Iterator[Metric]:
-        """Yield counters that never decrease, even on later evidence: Prometheus would take that for a restart."""
+        """Yield the counters. They never decrease, even if revised: Prometheus would take that for a restart."""
         with self._lock:
             self._causes = self._summary.causes | self._causes
             self._without_leader_s = max(self._without_leader_s, self._summary.total_leaderless_s(self._clock()))
@@ -93,12 +93,12 @@ class MetricsEndpoint:
     """The HTTP server for ``/metrics``, running from its creation until `close`."""
 
     def __init__(
-        self, address: tuple[str, int], watched: WatchSummary, request_count: Callable[[], int], clock: Clock
+        self, address: tuple[str, int], summary: WatchSummary, request_count: Callable[[], int], clock: Clock
     ) -> None:
         """Listen at ``address`` (port 0 picks a free port); raises UsageError if that fails."""
         host, port = address
         registry = CollectorRegistry()
-        registry.register(_WatchCollector(watched, request_count, clock))
+        registry.register(_WatchCollector(summary, request_count, clock))
         try:
             self._server, self._thread = start_http_server(port, "0.0.0.0" if host == "*" else host, registry)
         except OSError as error:

@@ -67,7 +67,7 @@ class MetricsHistory:
         return sum_of(self.spans(node, since, until))
 
     def activity_in_run(self, node: str, began: float, ended: float = inf) -> NodeActivity | None:
-        """Sum the spans whose midpoint lies in the run; None if there are none. Scrapes don't align with its edges."""
+        """Sum the spans whose midpoint lies in the run, since scrapes don't align with its ends; None without any."""
         return sum_of(
             span for span in self._spans_ending_after(node, began) if began <= (span.since + span.until) / 2 < ended
         )
@@ -76,7 +76,7 @@ class MetricsHistory:
         return takewhile(lambda span: span.until > since, reversed(self._spans.get(node, ())))
 
     def strain(self, node: str, since: float, until: float, slow_ms: float = SLOW_MS) -> Strain | None:
-        """Return the node's strain in the spans that overlap the period; None if there are no spans."""
+        """Return what may have slowed the node in the spans that overlap the period; None if there are no spans."""
         found = self.activity(node, since, until)
         if found is None:
             return None
