@@ -28,13 +28,10 @@ class SessionCommands(Protocol):
         """Remove the data of the current tier (a named data set size) and seed the given tier."""
 
     def override(
-        self,
-        users: int | None,
-        duration_s: float | None,
-        payload_bytes: int | None = None,
-        rate: float | None = None,
+        self, users: int | None, duration_s: float | None, payload_bytes: int | None = None, rate: float | None = None
     ) -> None:
-        """Override these settings for the next runs. None restores the scenario's default (rate: closed loop)."""
+        """Override these settings for the next runs. None restores the scenario's default, except for
+        ``payload_bytes``, which then stays unchanged."""
 
     def change_rate(self, factor: float) -> None:
         """Multiply the rate of the running open loop; `RateChanged` reports the new rate."""
@@ -47,7 +44,7 @@ class SessionCommands(Protocol):
         repeat: int,
         rate_steps: tuple[int, ...] = (),
     ) -> None:
-        """Set the steps of a series (empty: not varied), the warm-up and the repeats for the next runs."""
+        """Set the user counts, payload sizes and rates of a series (empty: not varied), its warm-up and its repeats."""
 
     def sweep(self, sizes: tuple[int, ...]) -> None:
         """Measure reads and writes at each of these key counts, in ascending order."""
@@ -74,7 +71,7 @@ class SessionCommands(Protocol):
         """Compare hashes of the members' data; `ClusterHealth.data_comparison` has the result."""
 
     def retry(self) -> None:
-        """Look for the cluster again (phase OFFLINE)."""
+        """Try again to connect to the cluster, after `Phase.OFFLINE`."""
 
     def start_demo(self) -> None:
         """Start the demo cluster and use it, if no cluster has been found yet."""
@@ -93,7 +90,7 @@ class SessionCommands(Protocol):
         """Resume, heal or restart every node that this program faulted, and demo nodes that exited by themselves."""
 
     def drill(self, kind: str, rounds: int) -> None:
-        """Start a drill with these values of ``--fault`` and ``--rounds``."""
+        """Start an election drill: inject a fault of this ``kind`` (as in ``--fault``) ``rounds`` times under load."""
 
     def quit(self) -> None:
         """Stop everything, clean up and end the demo cluster. The last event is ``PhaseChanged(CLOSED)``."""

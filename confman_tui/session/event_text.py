@@ -21,11 +21,7 @@ from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.tables.findings import GLYPHS as STATUS_GLYPHS
 from confman_tui.results.tables.findings import finding_line
-from confman_tui.results.tables.sentences import (
-    comparison_line,
-    read_routing_text,
-    timeout_note,
-)
+from confman_tui.results.tables.sentences import comparison_line, read_routing_text, timeout_note
 from confman_tui.results.thresholds.text import threshold_count_text, threshold_failure_text
 from confman_tui.results.timeline.run_timeline import (
     NodeNamer,
@@ -94,8 +90,8 @@ class EventLine:
 
 
 def line_of(event: Event, name: NodeNamer, known: Collection[float], now: float) -> EventLine | None:
-    """Return the event's log line; None for samples, progress and periodic readings. ``name`` formats a node's name.
-    ``known`` holds the start times of the elections already logged. ``now`` is the time for events that have none."""
+    """Return the event's log line; None for samples, progress and periodic readings. ``now`` is the timestamp for
+    events that have none."""
     match event:
         case FactObserved(fact):
             return _cluster_change_line(fact, name)
@@ -142,7 +138,7 @@ def line_of(event: Event, name: NodeNamer, known: Collection[float], now: float)
             some = "1 namespace" if len(namespaces) == 1 else f"{len(namespaces)} namespaces"
             return EventLine(now, "▲", f"leftovers of an earlier run: {some}", Topic.RUNS, Level.WARNING)
         case _:
-            return _run_line(event, name, now)
+            return _run_event_line(event, name, now)
 
 
 def _finding_event_line(scenario: str, finding: Finding, now: float) -> EventLine:
@@ -151,7 +147,7 @@ def _finding_event_line(scenario: str, finding: Finding, now: float) -> EventLin
     return EventLine(now, STATUS_GLYPHS[finding.status], f"{scenario}: {finding_line(finding)}", topic, level)
 
 
-def _run_line(event: Event, name: NodeNamer, now: float) -> EventLine | None:
+def _run_event_line(event: Event, node_name: NodeNamer, now: float) -> EventLine | None:
     match event:
         case ScenarioStarted():
             return EventLine(event.at, "▸", _scenario_started_text(event), Topic.RUNS)
@@ -172,7 +168,7 @@ def _run_line(event: Event, name: NodeNamer, now: float) -> EventLine | None:
             text = f"{scenario}: {'; '.join(map(threshold_failure_text, broken))}"
             return EventLine(at, "✖", text, Topic.PROBLEMS, Level.WARNING)
         case DrillRoundEnded(ended):
-            return _drill_round_line(ended, name, now)
+            return _drill_round_line(ended, node_name, now)
         case DrillEnded():
             return EventLine(now, "◆", headline(event, "drill"), Topic.RUNS, _verdict_level(event))
         case SweepRefused():
@@ -207,10 +203,10 @@ def sweep_refusal_text(event: SweepRefused) -> str:
     )
 
 
-def _cluster_change_line(fact: Fact, name: NodeNamer) -> EventLine:
+def _cluster_change_line(fact: Fact, node_name: NodeNamer) -> EventLine:
     if fact.kind.changes_membership:
         return EventLine(fact.at, "±", fact.detail, Topic.CLUSTER, Level.INFO)
-    node = name(fact.node)
+    node = node_name(fact.node)
     term = f", term {fact.term}" if fact.term is not None else ""
     detail = f" ({fact.detail})" if fact.detail else ""
     news, bad = Level.INFO, Level.WARNING
@@ -240,9 +236,9 @@ def election_level(election: Election) -> Level:
     return Level.WARNING if worse else Level.INFO
 
 
-def _node_recovery_line(recovery: NodeRecovery, name: NodeNamer) -> EventLine | None:
-    """Return a line that lists the steps of a node's recovery or, once that is over, its effect on clients, if any."""
-    node, at = name(recovery.node), recovery.at + (recovery.total_s or 0.0)
+def _node_recovery_line(recovery: NodeRecovery, node_name: NodeNamer) -> EventLine | None:
+    """Return a line with the steps of a node's recovery or, once it is complete, with any impact on clients."""
+    node, at = node_name(recovery.node), recovery.at + (recovery.total_s or 0.0)
     if recovery.over:
         cost = recovery_impact_text(recovery)
         return EventLine(at, "↘", f"recovery of {node}: {cost}", Topic.CLUSTER, Level.WARNING) if cost else None
@@ -270,8 +266,8 @@ def _scenario_started_text(event: ScenarioStarted) -> str:
     return f"{event.name} started: {', '.join(parts)}"
 
 
-def _verdict_level(ended: ScenarioResult | DrillEnded | RunSeries) -> Level:
-    return {State.PASSED: Level.INFO, State.FAILED: Level.ERROR}.get(verdict_of(ended).state, Level.WARNING)
+def _verdict_level(result: ScenarioResult | DrillEnded | RunSeries) -> Level:
+    return {State.PASSED: Level.INFO, State.FAILED: Level.ERROR}.get(verdict_of(result).state, Level.WARNING)
 
 
 def _scenario_ended_line(result: ScenarioResult) -> EventLine:
@@ -282,22 +278,22 @@ def _scenario_ended_line(result: ScenarioResult) -> EventLine:
     return EventLine(outcome.ended, "■", text, Topic.RUNS, _verdict_level(result))
 
 
-def _drill_round_line(ended: DrillRound, name: NodeNamer, now: float) -> EventLine:
-    head = f"drill round {ended.number} of {ended.total}"
+def _drill_round_line(round_: DrillRound, node_name: NodeNamer, now: float) -> EventLine:
+    head = f"drill round {round_.number} of {round_.total}"
     back = ""
-    if ended.return_s is not None:
-        back = f", back after {formatting.short_seconds(ended.return_s)}"
-    elif ended.no_return:
-        back = f"; {name(ended.fault.node) if ended.fault else 'the node'} {ended.no_return}"
-    if not ended.judged:
-        return EventLine(now, "◆", f"{head} inconclusive: {ended.reason}{back}", Topic.RUNS, Level.WARNING)
-    (gap,) = downtimes([ended])
+    if round_.return_s is not None:
+        back = f", back after {formatting.short_seconds(round_.return_s)}"
+    elif round_.no_return:
+        back = f"; {node_name(round_.fault.node) if round_.fault else 'the node'} {round_.no_return}"
+    if not round_.judged:
+        return EventLine(now, "◆", f"{head} inconclusive: {round_.reason}{back}", Topic.RUNS, Level.WARNING)
+    (gap,) = downtimes([round_])
     text = f"{head}: {formatting.short_seconds(gap) if gap else 'no'} write downtime"
-    text += f", {stall}" if (stall := worst_stall([ended])) else ""
-    return EventLine(now, "◆", text + back, Topic.RUNS, Level.WARNING if ended.no_return else Level.INFO)
+    text += f", {stall}" if (stall := worst_stall([round_])) else ""
+    return EventLine(now, "◆", text + back, Topic.RUNS, Level.WARNING if round_.no_return else Level.INFO)
 
 
-_REPORTED_BY_OTHER_EVENTS = (
+_PROBLEMS_LOGGED_BY_OTHER_EVENTS = (
     Problem.NO_QUORUM,
     Problem.NO_LEADER,
     Problem.MEMBER_DOWN,
@@ -313,7 +309,7 @@ def _health_line(event: HealthChanged) -> EventLine | None:
     unlisted = {member.name for member in event.health.members if member.endpoint is None}
 
     def logged(finding: HealthFinding) -> bool:
-        return finding.kind not in _REPORTED_BY_OTHER_EVENTS or finding.subject in unlisted
+        return finding.kind not in _PROBLEMS_LOGGED_BY_OTHER_EVENTS or finding.subject in unlisted
 
     raised = list(filter(logged, event.raised))
     texts = [f"{'; '.join(finding.text for finding in raised)}. {raised[0].advice}"] if raised else []

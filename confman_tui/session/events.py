@@ -33,7 +33,7 @@ from confman_tui.settings.volume import Volume
 
 
 class Phase(StrEnum):
-    """The session's present activity."""
+    """The session's current activity. ``STARTING`` starts the demo cluster; ``FINDING`` connects to the nodes."""
 
     STARTING = "starting"
     FINDING = "finding"
@@ -48,7 +48,7 @@ class Phase(StrEnum):
     STOPPING = "stopping"
     """The run is stopping: it starts no new requests and waits for those in flight."""
     DRILL = "drilling"
-    """An election drill. Saved runs contain this value."""
+    """An election drill (repeated faults under load). The value is stored in saved runs, so it must not change."""
     VERIFYING = "verifying"
     CLEANING = "cleaning"
     CLOSED = "closed"
@@ -65,7 +65,7 @@ class PhaseChanged:
     phase: Phase
     at: float
     detail: str = ""
-    """Plain text, one sentence: the reason, or what it is waiting for."""
+    """One plain-text sentence: the reason for the phase, or what the session is waiting for."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,7 +95,7 @@ class ProgressMade:
     done: int
     total: int
     rate: float
-    """The recent rate per second."""
+    """The average progress per second, in the unit of ``done`` and ``total``."""
     left_s: float | None
     """Seconds left at this rate; None if unknown."""
 
@@ -115,12 +115,12 @@ class ScenarioStarted:
     warmup_s: float = 0.0
     """Seconds after ``at`` that are left out of the results; ``duration_s`` begins after them."""
     run: int = 1
-    """Number of this run among the scenario's repeated runs, from 1."""
+    """This run's number, from 1, among the scenario's ``runs`` repeats."""
     runs: int = 1
     step: str = ""
     """The step of a series, such as ``step 3 of 4``; empty if it is not one."""
     reads: Reads | None = None
-    """Where its reads go; None: it only writes."""
+    """Which nodes get the reads; None if the scenario only writes."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,7 +130,7 @@ class RunDeferred:
     names: tuple[str, ...]
     at: float
     after: str = ""
-    """The activity for which they wait, such as ``write-1u``; empty: until the data is ready."""
+    """The activity that the scenarios wait for, such as ``write-1u``; empty if they wait for seeding."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -165,7 +165,7 @@ class SampleRecorded:
     generator: GeneratorSample | None = None
     """The load generator's and the machine's CPU use in about that second."""
     limit: GeneratorBound | None = None
-    """Since when and why the generator is the limit; None if it isn't."""
+    """Since when and why the load generator, not the cluster, limits throughput; None if it doesn't."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -202,7 +202,7 @@ class ScenarioEnded:
 
     result: ScenarioResult
     trial: bool = False
-    """Whether it belongs to a capacity search, where failed thresholds are expected."""
+    """Whether the run is a trial of a capacity search, where failed thresholds are expected."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -235,8 +235,7 @@ class RegistersRead:
     """The reads of the stale-read check's test keys (registers) since the last such event; about twice a second."""
 
     counts: tuple[tuple[float, int, int, int], ...]
-    """(slot's start time, fresh reads, stale reads, failed reads) for each 50 ms slot in which reads began, in
-    order."""
+    """(start time, fresh reads, stale reads, failed reads) for each 50 ms slot in which reads began, in order."""
     at: float
     oldest: StaleRead | None = None
     """The stale read with the greatest age; None if there was none."""
@@ -300,15 +299,17 @@ class ConfirmationNeeded:
 
 @dataclass(frozen=True, slots=True)
 class LeftoversFound:
+    """Earlier runs left benchmark data in these namespaces; empty once the data has been removed."""
+
     namespaces: tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class ConfigurationChanged:
-    """Tier, payload, users or duration for the next runs changed, or the cluster was found."""
+    """The cluster was found, or the settings for the next runs changed. Most fields mirror command-line options."""
 
     tier: str
-    """The name of the data set size."""
+    """The name of the data set size, which seeds ``namespaces`` times ``keys_per_namespace`` keys."""
     namespaces: int
     keys_per_namespace: int
     payload_bytes: int
@@ -324,7 +325,7 @@ class ConfigurationChanged:
     rate: float | None = None
     """Requests per second of the next runs; None: closed loop."""
     user_steps: tuple[int, ...] = ()
-    """The users of each step of a series; empty: ``users`` applies."""
+    """The user count of each step of a series; empty: ``users`` applies."""
     payload_steps: tuple[int, ...] = ()
     """The payloads of each step of a series; empty: ``payload_bytes`` applies."""
     warmup_s: float = 0.0
@@ -359,9 +360,9 @@ class NoticeGiven:
     calls_for: int = 0
     """The exit code that this notice causes, unless something worse happens; 0 if it causes none."""
     node: str = ""
-    """The base URL of the node that exited by itself, if the notice is about that; else empty."""
+    """If the notice is about a demo node that exited by itself, the node's base URL; else empty."""
     word: str = ""
-    """Why that node exited, in a few words."""
+    """A short reason for the exit of ``node``."""
 
 
 Event = (

@@ -11,7 +11,7 @@ from confman_tui.session.events import DrillEnded, Event, LateWritesFound, Notic
 from confman_tui.settings.scenarios import DRILL_NAME
 
 _IGNORED_VERDICT_CODES = (EXIT_OK, EXIT_INTERRUPTED, EXIT_UNWRITTEN)
-"""Warnings don't count, and the session itself reports interruptions and unwritten files."""
+"""Verdict codes that add no exit reason: warnings, and the two cases that the session reports itself."""
 
 
 class ExitReasons:
@@ -45,7 +45,6 @@ class ExitReasons:
         self._reasons[reason] = printed or self._reasons.get(reason, False)
 
     def take(self, event: Event) -> None:
-        """Add the reasons that follow from an event."""
         match event:
             case LateWritesFound(scenario, keys=keys):
                 self._add_all([late_phantoms_reason(scenario, keys)])
@@ -77,7 +76,7 @@ class ExitReasons:
             self._reasons.setdefault(reason, False)
 
     def lines(self) -> list[str]:
-        """Return a line for each reason, first the one that decides the exit code; none if all were already printed."""
+        """Return a message per reason, starting with the reason that decides the exit code; [] if all were printed."""
         if all(self._reasons.values()):
             return []
         ordered = sorted(self._reasons, key=lambda reason: EXIT_ORDER.index(reason.code))

@@ -1,8 +1,6 @@
-"""The session: opens, owns and closes the cluster, its data and the load engine.
-
-The headless front end runs it in its own event loop, the TUI on a separate thread (`session_thread`). The modules in
-`running` do the measuring; front ends never measure anything themselves.
-"""
+"""The session: opens, owns and closes the cluster, its data and the load engine. The headless front end runs it in its
+own event loop, the TUI on a separate thread (`session_thread`). The modules in `running` do the measuring; front ends
+never measure anything themselves."""
 
 from __future__ import annotations
 
@@ -44,7 +42,7 @@ from confman_tui.systems import CONFMAN, CONFMANS_ACCESS
 from confman_tui.systems.signs import signs_of
 
 STOP_WITHIN_S = 3.5
-"""How long to wait for requests in flight at a stop: slightly longer than their timeouts."""
+"""How long to wait for requests in flight when a run is stopped: slightly longer than their timeouts."""
 STOP_ON_QUIT_WITHIN_S = 0.7
 """Replaces `STOP_WITHIN_S` when the program ends, because the outcome of the requests no longer matters."""
 CLEAN_KEY_BY_KEY_WITHIN_S = 86_400.0
@@ -56,17 +54,10 @@ STOP_PROBE_ON_QUIT_WITHIN_S = 0.7
 
 class Session:
     """Owns the cluster connection, the data and the load engine, and runs one activity at a time on one event loop.
-    `stop` ends the current activity, `interrupt` also prevents further ones, and `close` cleans up and may be called at
-    any time."""
+    `stop` ends the current activity, `interrupt` also prevents new ones, and `close` cleans up at any time."""
 
     def __init__(
-        self,
-        settings: Settings,
-        emit: Sink,
-        make_demo: MakeDemo,
-        *,
-        interactive: bool = False,
-        clock: Clock = now,
+        self, settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False, clock: Clock = now
     ) -> None:
         """``interactive``: whether there is a user who can try again after an error."""
         self.settings = settings
@@ -81,7 +72,7 @@ class Session:
         self.stop_requested = asyncio.Event()
         """Set when the present activity must end. After `interrupt` it stays set."""
         self.stop_verifying = asyncio.Event()
-        """Set when verification must end: a stopped run is still verified, until the next stop."""
+        """Set when verification must end: a stopped run is still verified, unless the user stops a second time."""
         self.ending = asyncio.Event()
         """Set when the program is exiting, by `interrupt` or `close`."""
         self.is_open = False
@@ -140,7 +131,7 @@ class Session:
         return self.ending.is_set()
 
     def begin_activity(self) -> None:
-        """Reset an earlier stop for a new activity, unless the program is ending."""
+        """Clear `stop_requested` for a new activity, unless the program is exiting."""
         if not self.interrupted:
             self.stop_requested.clear()
 
@@ -148,7 +139,7 @@ class Session:
         return self.stop_requested.is_set()
 
     def set_run(self, run: ScenarioRun | None) -> None:
-        """Set the current run, which stops, rate changes and incidents refer to."""
+        """Set the current run, to which stop requests, rate changes, faults and elections apply."""
         self.run = run
         self.cluster.incidents.availability = run.availability if run is not None else None
         if run is not None and not self.interrupted:
@@ -226,7 +217,7 @@ class Session:
         self.report_idle()
 
     async def _begin_writing(self) -> bool:
-        """Reserve the tier and start the write probe, unless that has been done. False after a stop."""
+        """Reserve the tier (data set size) and start the write probe, if not yet done. Return False if stopped."""
         dataset = self.cluster.dataset
         if not (dataset.claimed or self.settings.read_only):
             try:
@@ -237,8 +228,8 @@ class Session:
         return True
 
     def _stopped_before_open(self) -> bool:
-        """Return whether the program is ending. Raises ClusterError if only the opening was stopped: nothing may run
-        without checked credentials and a reserved tier."""
+        """Return whether the program is exiting. Raises ClusterError if the user stopped only `open`, because nothing
+        may run without checked credentials and a reserved tier."""
         if self.stopping() and not self.interrupted:
             raise ClusterError("stopped while looking for the cluster")
         return self.stopping()
@@ -250,7 +241,7 @@ class Session:
             return await self._connect(demo=demo)
 
     async def _connect(self, *, demo: bool) -> ClusterConnection:
-        await self._leave_cluster()
+        await self._close_connection()
         settings, processes = self.settings, None
         if demo:
             count, how = settings.demo_nodes, "with fsync" if settings.demo_fsync else "without fsync"
@@ -302,15 +293,15 @@ class Session:
 
     def _start_engine(self) -> None:
         self._loop = asyncio.get_running_loop()
-        self.engine.on_trouble = self._on_worker_trouble
+        self.engine.on_trouble = self._on_worker_warning
         self.engine.start()
 
-    def _on_worker_trouble(self, sentence: str) -> None:
+    def _on_worker_warning(self, message: str) -> None:
         # On the engine's thread. The loop may be gone if the user left at once.
         loop = self._loop
         if loop is not None:
             with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(self.notice, sentence, Level.WARNING)
+                loop.call_soon_threadsafe(self.notice, message, Level.WARNING)
 
     async def wait_for_workers(self) -> None:
         """Wait for the workers, or until a stop. Raises WorkerError if one can't be started or too few join."""
@@ -324,8 +315,7 @@ class Session:
                 raise
 
     def check_volume(self, **changes: Any) -> None:
-        """Raise UnconfirmedVolumeError if the settings, with these changes, would seed more data than the user
-        confirmed."""
+        """Raise UnconfirmedVolumeError if the settings with ``changes`` would seed more than the user confirmed."""
         volume.check(replace(self.settings, **changes), self.confirmed_bytes)
 
     async def seed(self) -> None:
@@ -343,8 +333,7 @@ class Session:
             await dataset.seed()
 
     async def seed_if_needed(self) -> None:
-        """Seed the data unless it is there. On a user's cluster this is the first write, so run all safety checks
-        before it."""
+        """Seed the data if it is missing. Run all safety checks first: this is the first write to a user's cluster."""
         if not self.cluster.dataset.seeded and not self.interrupted:
             await self.seed()
 
@@ -361,7 +350,7 @@ class Session:
             self.stop_verifying.set()
 
     def interrupt(self) -> None:
-        """Stop for good, because the program is ending. Only the cleanup goes on, as long as it makes progress."""
+        """Stop all work because the user quits. Only the cleanup continues, as long as it makes progress."""
         self.ending.set()
         if self._closed:
             self._shutdown_deadline.hurry()
@@ -383,7 +372,7 @@ class Session:
         )
 
     async def close(self, *, within_s: float = CLEAN_WITHIN_S) -> None:
-        """Remove the data (reporting what is left after ``within_s``); end the demo, engine and connections."""
+        """Remove the data (reporting any left after ``within_s``); close the demo cluster, engine and connections."""
         if self._closed:
             return
         self._closed = True
@@ -407,14 +396,13 @@ class Session:
                     )
                 await self._clean_up(self.connection, within_s, interrupted=interrupted)
         finally:
-            await self._leave_cluster()
+            await self._close_connection()
             await asyncio.to_thread(self.engine.close, STOP_WITHIN_S)
             self.saver.close()
             self.is_open = False
 
     async def check_late_writes(self) -> None:
-        """Re-read all rejected writes before the data is removed; any that were applied after all are added to the
-        results and files."""
+        """Re-read all rejected writes before the cleanup, and add any that were applied to the results and files."""
         if self.late_check is not None:
             await self.late_check.at_end(self.settings.late_s)
 
@@ -440,7 +428,7 @@ class Session:
                 f"cleaning failed ({why}): {self.leftover_data_text()}", Level.ERROR, exit_code=EXIT_DATA_LEFT_BEHIND
             )
 
-    async def _leave_cluster(self) -> None:
+    async def _close_connection(self) -> None:
         connection, self.connection = self.connection, None
         if connection is not None:
             await connection.close()

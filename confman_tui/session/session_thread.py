@@ -38,7 +38,7 @@ _START_DEMO_ACTIVITY = Activity("starting the demo cluster", lambda session: ses
 
 
 class SessionThread:
-    """Implements `confman_tui.session.commands.SessionCommands` over a `Session`."""
+    """Implements `confman_tui.session.commands.SessionCommands`, which documents the commands, over a `Session`."""
 
     def __init__(self, settings: Settings, make_demo: MakeDemo) -> None:
         self._settings = settings
@@ -55,6 +55,7 @@ class SessionThread:
 
     @property
     def crash(self) -> BaseException | None:
+        """The first unexpected exception on the session's thread, if any."""
         ended = self._activities.crash if self._activities is not None else None
         return ended or self._crash
 
@@ -81,13 +82,13 @@ class SessionThread:
         self._thread.start()
         taking_commands.wait()
 
-    async def _main(self, taking_commands: threading.Event) -> None:
+    async def _main(self, ready_for_commands: threading.Event) -> None:
         self._loop = asyncio.get_running_loop()
         self._quit_event_on_loop = asyncio.Event()
         session = self._session = session_for(self._settings, self._sink, self._make_demo, interactive=True)
         activities = self._activities = Activities(session, session.show)
         activities.begin(_FIND_CLUSTER_ACTIVITY)
-        taking_commands.set()
+        ready_for_commands.set()
         if self._quit_requested.is_set():
             self._quit_event_on_loop.set()
         try:
@@ -108,7 +109,7 @@ class SessionThread:
         return not self._thread.is_alive()
 
     def _post(self, command: Callable[..., object], *arguments: object) -> None:
-        """Call this method of `Activities` on the loop's thread; does nothing before and after the session."""
+        """Schedule ``command``, a method of `Activities`, on the session's loop; do nothing if that is not running."""
         loop, activities = self._loop, self._activities
         if loop is None or activities is None or loop.is_closed():
             return
@@ -128,6 +129,8 @@ class SessionThread:
         self._post(Activities.begin, Activity("the drill", work))
 
     def sweep(self, sizes: tuple[int, ...]) -> None:
+        """Measure reads and writes at each of these key counts."""
+
         def work(session: Session) -> Coroutine[Any, Any, object]:
             changes.set_sweep_sizes(session, sizes)
             return run_sweep(session)
@@ -158,6 +161,7 @@ class SessionThread:
         self._post(Activities.begin, comparison)
 
     def retry(self) -> None:
+        """Try again to connect to the cluster."""
         self._post(Activities.begin, _FIND_CLUSTER_ACTIVITY)
 
     def start_demo(self) -> None:
@@ -169,12 +173,9 @@ class SessionThread:
     # -- commands: beside an activity
 
     def override(
-        self,
-        users: int | None,
-        duration_s: float | None,
-        payload_bytes: int | None = None,
-        rate: float | None = None,
+        self, users: int | None, duration_s: float | None, payload_bytes: int | None = None, rate: float | None = None
     ) -> None:
+        """Override these settings for the next runs."""
         self._post(
             Activities.do_at_once, lambda session: changes.override(session, users, duration_s, payload_bytes, rate)
         )
@@ -187,6 +188,7 @@ class SessionThread:
         repeat: int,
         rate_steps: tuple[int, ...] = (),
     ) -> None:
+        """Set the user counts, payload sizes and rates of a series (empty: not varied), its warm-up and its repeats."""
         self._post(
             Activities.do_at_once,
             lambda session: changes.vary(session, user_steps, payload_steps, warmup_s, repeat, rate_steps),
@@ -204,6 +206,7 @@ class SessionThread:
         self._post(Activities.cause_fault, kind, node, not warned, peer)
 
     def revive(self) -> None:
+        """Undo all faults, and restart demo nodes that exited."""
         self._post(Activities.do_at_once, lambda session: session.cluster.incidents.tracker.revive(by=BY_USER))
 
     # -- commands: on the caller's thread
@@ -244,9 +247,8 @@ class SessionThread:
                 loop.call_soon_threadsafe(quit_event.set)
 
     def abandon(self, within_s: float) -> None:
-        """Resume paused nodes and end the demo cluster at once, waiting at most ``within_s`` for that. Anything left
-        undone happens when this program exits: a helper process resumes the nodes, and demo nodes exit by
-        themselves."""
+        """Resume paused nodes and end the demo cluster, waiting at most ``within_s``. If that is too short, a helper
+        process resumes the nodes when this program exits, and demo nodes exit by themselves."""
         session = self._session
         if session is not None:
             # on another thread, because a search for processes may hold the fault injector's lock

@@ -1,4 +1,4 @@
-"""Limits the wait for cleanup at shutdown: as long as there is progress, and less if the user quits again."""
+"""Limits the wait for the cleanup at shutdown: it is cancelled if it stalls, and sooner if the user quits during it."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from confman_tui.core.clock import Clock
 STALL_TIMEOUT_S = 10.0
 """How long the cleanup may stall after the user has quit; longer than an election takes."""
 HURRIED_STALL_TIMEOUT_S = 0.8
-"""How long the cleanup may stall if the user quits during it."""
+"""How long the cleanup may stall if the user quits while it is already running."""
 CHECK_INTERVAL_S = 0.1
 
 
@@ -20,7 +20,6 @@ class ShutdownDeadline:
 
     def __init__(self, clock: Clock) -> None:
         self.hurried = asyncio.Event()
-        """Set when the user quits while the session is already shutting down."""
         self._clock = clock
         self._progressed_at = clock()
         self._hurried_at: float | None = None
@@ -33,8 +32,8 @@ class ShutdownDeadline:
         self.hurried.set()
 
     async def run_until_stalled(self, work: Coroutine[Any, Any, object], within_s: float, *, interrupted: bool) -> str:
-        """Run ``work`` for at most ``within_s``; if the user has quit, only while it calls `note_progress`. Returns why
-        the work was cancelled, or "" if it finished. Its errors are raised."""
+        """Run ``work`` for at most ``within_s``; if ``interrupted`` (the user quit), only while `note_progress` keeps
+        being called. Return why it was cancelled, or "" if it finished. Exceptions of ``work`` propagate."""
         began = self._clock()
         task = asyncio.create_task(work)
         try:

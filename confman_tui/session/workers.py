@@ -49,7 +49,7 @@ def public_bind_warning(plan: WorkerPlan) -> str:
 
 
 class WorkerWait:
-    """Waits for the program's workers, before its first run and again after one was lost."""
+    """Waits for the load workers to join, before the first run and again after a worker was lost."""
 
     def __init__(self, engine: Engine, emit: Sink, clock: Clock) -> None:
         self._engine = engine
@@ -68,7 +68,7 @@ class WorkerWait:
         def on_wait(progress: WaitProgress) -> None:
             # on the engine's thread; the loop may be gone if the user left at once
             with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(self._report, progress, plan)
+                loop.call_soon_threadsafe(self._report_progress, progress, plan)
 
         waited_for: asyncio.Future[Any] = asyncio.wrap_future(self._engine.wait_for_workers(plan, on_wait=on_wait))
         stopped: asyncio.Future[Any] = asyncio.create_task(stop.wait(), name="stop of the wait for workers")
@@ -80,7 +80,7 @@ class WorkerWait:
         finally:
             stopped.cancel()
 
-    def _report(self, progress: WaitProgress, plan: WorkerPlan) -> None:
+    def _report_progress(self, progress: WaitProgress, plan: WorkerPlan) -> None:
         at = self._clock()
         if self._reported_at is None:
             self._emit(

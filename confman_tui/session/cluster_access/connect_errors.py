@@ -23,7 +23,7 @@ LOGIN_TIMEOUT_S = 2.0
 
 
 def ignored_variables_hint(settings: Settings) -> str:
-    """Return a hint at ``--from-env`` if environment variables of etcdctl or consul were ignored, else ""."""
+    """Return a hint to use ``--from-env`` if environment variables of etcdctl or consul were ignored, else ""."""
     names = () if settings.from_env or settings.demo else variables_set(os.environ)
     return f"; --from-env would use {', '.join(names)}" if names else ""
 
@@ -39,20 +39,20 @@ def environment_hint(settings: Settings) -> Iterator[None]:
         raise
 
 
-async def _diagnose_nodes(settings: Settings, nodes: Sequence[str], expected: System | None) -> list[Diagnosis]:
+async def _diagnose_nodes(settings: Settings, nodes: Sequence[str], expected_system: System | None) -> list[Diagnosis]:
     tls = context_for(nodes, TlsOptions.of(settings))
-    return list(filter(None, await asyncio.gather(*(diagnose(node, tls, expected) for node in nodes))))
+    return list(filter(None, await asyncio.gather(*(diagnose(node, tls, expected_system) for node in nodes))))
 
 
-async def refuse_unusable(settings: Settings, failing: Sequence[str], expected: System | None) -> None:
-    """Raise ClusterError if one of these endpoints can never work as it was given."""
-    for diagnosis in await _diagnose_nodes(settings, failing, expected):
+async def refuse_unusable(settings: Settings, endpoints: Sequence[str], expected_system: System | None) -> None:
+    """Diagnose the failing endpoints, and raise ClusterError if any has a permanent error."""
+    for diagnosis in await _diagnose_nodes(settings, endpoints, expected_system):
         if diagnosis.permanent:
             raise ClusterError(diagnosis.text)
 
 
 async def check_access(settings: Settings, client: ClusterClient, view: ClusterView) -> None:
-    """Raise ClusterError if rejected credentials hide every node's status: waiting would not help."""
+    """Raise ClusterError if no node reports its status because the credentials are rejected."""
     node = next((one.node for one in view.nodes if one.state is NodeState.WRONG), None)
     if node is None or _any_node_reports_status(view):
         return
@@ -89,6 +89,7 @@ async def _cannot_check_tokens(settings: Settings, system: System, node: str) ->
 
 
 async def _leadership_hint(settings: Settings, system: System, node: str) -> str:
+    """Return a clause ("; …") on whether a node that refuses status requests has a leader; "" if unknown."""
     if await _cannot_check_tokens(settings, system, node):
         return f"; {node} has no leader, and without one Consul refuses valid tokens too"
     if system is not ETCD or settings.no_metrics:

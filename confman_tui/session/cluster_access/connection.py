@@ -56,28 +56,27 @@ DEMO_READY_TIMEOUT_S, DEMO_STOP_CHECK_INTERVAL_S = 6.0, 0.3
 CONTROL_TIMEOUT_S = 5.0
 """Time limit of requests that are not part of the load; ``--request-timeout`` if that is longer."""
 DATA_TIMEOUT_S = 60.0
-"""Timeout for seeding and removal, whose requests may queue. They end earlier if the leader changes."""
+"""Timeout of seeding and removal requests, which may queue. A leader change ends the wait earlier."""
 MAX_PROBE_TIMEOUT_S = 10.0
 FIRST_POLLS_S = 2.0
-"""How long to wait for the first poll of each node before waiting for a leader."""
 CERTIFICATES_EVERY_S = 600.0
 """Certificates are re-read, so that a long ``watch`` notices their renewal."""
 PROGRESS_EVERY_S = 0.5
 
 
-async def start_demo(make: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
+async def start_demo(make_demo: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
     """Start the demo cluster; wait until it is ready or stopped. Raises UsageError for an unusable port or folder."""
     try:
-        return await _start_demo(make, settings, stop)
+        return await _start_demo(make_demo, settings, stop)
     except UsageError:
         if settings.demo_ports:
             raise
         # Another program may have taken a port just after it was seen free. Choosing anew avoids it.
-        return await _start_demo(make, settings, stop)
+        return await _start_demo(make_demo, settings, stop)
 
 
-async def _start_demo(make: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
-    demo = await asyncio.to_thread(make, settings)
+async def _start_demo(make_demo: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
+    demo = await asyncio.to_thread(make_demo, settings)
     try:
         await asyncio.to_thread(demo.start)
         # Polls begin once its nodes respond, since refused connections during their start are expected.
@@ -105,8 +104,7 @@ class ClusterConnection:
         clock: Clock,
         ending: asyncio.Event | None = None,
     ) -> None:
-        """``stop`` is set when the current activity must end. ``ending``, if given, is set when the program is
-        exiting."""
+        """``stop`` is set when the current activity must end, ``ending`` when the program is exiting."""
         nodes = found.nodes
         self.found = found
         """The nodes, system and credentials with which the cluster was identified."""
@@ -133,6 +131,7 @@ class ClusterConnection:
         new_client = partial(make_client, self.api_key, nodes=nodes, tls=context_for(nodes, options), access=access)
         self.client = new_client(timeout_s=max(CONTROL_TIMEOUT_S, timeout_s))
         self.data_client = new_client(timeout_s=max(DATA_TIMEOUT_S, timeout_s))
+        """The client for seeding, removal and hashing, with a longer timeout than `client`."""
         polling = ObserverOptions(
             nodes,
             self.api_key,
@@ -178,7 +177,7 @@ class ClusterConnection:
 
     @property
     def fsync(self) -> bool | None:
-        """Whether the demo cluster's nodes wait for their disks; None on any other cluster."""
+        """Whether the nodes of the Confman demo cluster fsync their writes; None for any other cluster."""
         return self._settings.demo_fsync if self.demo is not None and self.system is CONFMAN else None
 
     @property
@@ -242,8 +241,8 @@ class ClusterConnection:
     # -- start and end
 
     async def begin(self) -> None:
-        """Wait for a leader and check the credentials there; returns soon after a stop. Raises ClusterError for a wrong
-        system, an untrusted certificate, no leader within ``--wait``, or a rejected key."""
+        """Start the monitors, wait for a leader and check the credentials; returns early on a stop. Raises ClusterError
+        for a wrong system, an untrusted certificate, no leader within ``--wait``, or a rejected API key."""
         if self.insecure:
             text = "--insecure: certificates of nodes are not checked, so a man in the middle can read the API key"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))

@@ -1,6 +1,5 @@
-"""Keeps a run below a node's limit of connections per client address, which would lock out other local programs. A
-request that we gave up counts until the node has finished it, so one user can occupy several connections during a
-stall."""
+"""Keeps a run below a node's limit of connections per client address; exceeding it would lock out other local programs.
+A timed-out request counts until the node finishes it, so a stalled user can occupy several connections."""
 
 from __future__ import annotations
 
@@ -32,10 +31,10 @@ class ConnectionLimit:
     setting: str
 
     @classmethod
-    async def read(cls, client: ClusterClient, nodes: Sequence[str], given: int | None) -> ConnectionLimit | None:
-        """Return ``--max-connections``, or else the lowest limit that the nodes report; None without a limit."""
-        if given is not None:
-            return cls(given, "--max-connections")
+    async def read(cls, client: ClusterClient, nodes: Sequence[str], override: int | None) -> ConnectionLimit | None:
+        """Return ``override`` (``--max-connections``), else the lowest limit that the nodes report, else None."""
+        if override is not None:
+            return cls(override, "--max-connections")
         setting = client.system.facts.connection_limit_setting
         limits: list[int] = []
 
@@ -62,7 +61,7 @@ class ConnectionLimit:
         )
 
     def check(self, plan: RunPlan, nodes: int, *, stalls: bool, stream_connections: int = 0) -> str:
-        """Raise UsageError if the run exceeds the limit. Return a warning if it would do so only if the leader hung,
+        """Raise UsageError if the run exceeds the limit. Return a warning if only a hung leader would make it do so,
         else "". ``nodes`` is the number of nodes under load, ``stalls`` is whether the run pauses or isolates a node,
         and ``stream_connections`` is the number of connections that watchers and leases need per node."""
         # Users of a node that fails move to the others.

@@ -82,7 +82,7 @@ async def compare_again(cluster: ClusterConnection) -> str:
 async def _request_data_hash(
     cluster: ClusterConnection, data_hash: DataHash, url: str, revision: int
 ) -> tuple[int, int] | str:
-    """Return the compacted revision and the hash, or why there is none."""
+    """Return (compacted revision, hash), or an error message."""
     try:
         response = await cluster.data_client.invoke(url, data_hash.request(revision), MAX_HEALTH_BYTES)
         if response.outcome.meaning is not Meaning.DONE:

@@ -43,7 +43,7 @@ from confman_tui.workloads.probe import key_prefix
 
 PROGRESS_EVERY_S = 0.1
 MIN_ELAPSED_FOR_ESTIMATE_S = 0.5
-"""The remaining time is not estimated earlier, since the first write takes longer than the others."""
+"""The remaining time is estimated only after this long, because the first write is slower than the others."""
 
 
 class Progress:
@@ -86,7 +86,6 @@ class Dataset:
         self.keys: tuple[tuple[str, str], ...] = ()
         """The seeded (namespace, key) pairs, and those added by `fill`."""
         self.seeded_bytes = 0
-        """The size of each seeded value."""
         self._keys_before_fill: tuple[tuple[str, str], ...] = ()
         self.seeded = False
         """Whether all of the tier's keys exist."""
@@ -126,21 +125,21 @@ class Dataset:
         return self.tier.value_bytes or self.settings.payload_bytes
 
     async def space(self) -> Space:
-        """Request the remaining quota from the nodes."""
+        """Request the free storage quota from the nodes."""
         found = await Space.query(self._client, self._monitor.view.responding)
         if found.assumed and not self._last_known_quota.assumed:
             outcome = "it is not checked" if found.left is None else "etcd's default of 2 GB is assumed"
             self._emit(NoticeGiven(Level.WARNING, f"the nodes don't tell their quota: {outcome}", self._clock()))
         elif not found.assumed and self._client.system.metrics.space is not None:
-            self._warn_of_unread_quota(found)
+            self._warn_of_unknown_quota(found)
         if found == Space():
             return self.polled_space
         self._last_known_quota = found
         return found
 
-    def _warn_of_unread_quota(self, found: Space) -> None:
-        """Warn of members with an unknown quota: one that runs out of space stops the whole cluster's writes."""
-        unread = [one.name for one in self._monitor.view.membership.members if one.endpoint not in found.read_on]
+    def _warn_of_unknown_quota(self, quota: Space) -> None:
+        """Warn of members with an unknown quota, because a single full member stops the whole cluster's writes."""
+        unread = [one.name for one in self._monitor.view.membership.members if one.endpoint not in quota.read_on]
         if unread and unread != self._members_with_unknown_quota:
             text = f"the quota is not checked on {', '.join(unread)}: a smaller one there can stop all writes"
             hint = "; add every member to --nodes, or use --discover" * bool(self._monitor.view.membership.unlisted)
@@ -149,7 +148,7 @@ class Dataset:
 
     @property
     def polled_space(self) -> Space:
-        """The remaining quota without a request: from the last known quota and the polled database sizes."""
+        """The free storage quota, estimated without a request from the last known quota and the polled DB sizes."""
         health = self._monitor.health.current if self._last_known_quota.limit is not None else None
         sizes = [member.db_bytes for member in health.members if member.db_bytes] if health is not None else []
         return self._last_known_quota.with_db_size(max(sizes)) if sizes else self._last_known_quota
@@ -164,15 +163,15 @@ class Dataset:
 
     @property
     def claimed(self) -> bool:
-        """Whether the tier is reserved. Before that, nothing is written."""
+        """Whether the tier is reserved for this program. Nothing is written until it is."""
         return self._lease is not None
 
     async def claim(self) -> None:
         """Reserve the tier on this cluster; raises ClusterError, naming the owner, if it is taken."""
-        self._lease = await self._acquire(self.tier.name)
+        self._lease = await self._acquire_tier_lease(self.tier.name)
         self.dirty = True
 
-    async def _acquire(self, tier: str) -> Lease:
+    async def _acquire_tier_lease(self, tier: str) -> Lease:
         folder = paths.writable_folder_or_fallback(paths.runtime_dir())
         try:
             return await Lease.acquire(self._client, self._leader, self._monitor.nodes, tier, folder)
@@ -180,8 +179,8 @@ class Dataset:
             raise UsageError(f"the folder {folder} can't hold a lock: {os_error_text(error)}") from error
 
     async def survey(self, *, claimed_elsewhere: bool = True) -> Survey:
-        """Find this program's data on the cluster, for the requested tier or for all tiers. With ``claimed_elsewhere``,
-        tiers reserved from other machines are included, whose programs may or may not still run."""
+        """Find the benchmark's data on the cluster, for the tier given to ``clean`` or else for all tiers. With
+        ``claimed_elsewhere``, include tiers reserved from other machines, whose programs may or may not still run."""
         node = self._leader() or self._monitor.live()[0]
         seen = await removal.survey(
             self._client, node, claimed_elsewhere=claimed_elsewhere, other_keys=self._other_programs_key_count
@@ -249,19 +248,14 @@ class Dataset:
         self._keys_before_fill = ()
         self.seeded_bytes = payload_bytes or self.default_value_bytes
         keys = await seeding.seed(
-            self._client,
-            self._leader,
-            self.tier,
-            self.seeded_bytes,
-            Progress(Phase.SEEDING, self._emit),
-            self._stop,
+            self._client, self._leader, self.tier, self.seeded_bytes, Progress(Phase.SEEDING, self._emit), self._stop
         )
         self.seeded = not self._stop.is_set()
         self.keys = tuple(keys)
         if self.seeded:
-            self._write_registry()
+            self._write_seeded_key_list()
 
-    def _write_registry(self) -> None:
+    def _write_seeded_key_list(self) -> None:
         path = Path(self.settings.output_dir) / f"{self.tier.name}-key-registry.json"
         try:
             key_registry.write_registry(path, self.keys)
@@ -276,7 +270,7 @@ class Dataset:
 
     async def _reset(self, stop: asyncio.Event) -> None:
         (await self.space()).check("restoring the seeded keys", len(self.keys), self.seeded_bytes)
-        await self._before_removing()
+        await self._call_before_removing_hook()
         try:
             await self.remove_workload_keys(stop)
             await seeding.reset_to_seeded(
@@ -339,7 +333,7 @@ class Dataset:
         keys, stop = self._key_space, stop or self._stop
         if keys is None:
             return
-        await self._before_removing()
+        await self._call_before_removing_hook()
         await removal.remove(self._client, self._leader, keys.namespaces, Progress(Phase.CLEANING, self._emit), stop)
         canary = key_prefix(keys.token)
         await removal.remove_keys(self._client, self._leader, PROBE_NAMESPACE, lambda key: key.startswith(canary), stop)
@@ -361,7 +355,7 @@ class Dataset:
         elif name != self.tier.name:
             # Before anything is removed, so that a refused claim changes nothing.
             try:
-                other = await unless_stopped(self._acquire(name), self._stop)
+                other = await unless_stopped(self._acquire_tier_lease(name), self._stop)
             except StoppedError:
                 return
             try:
@@ -380,12 +374,12 @@ class Dataset:
             self.keys, self.registry_files = (), ()
 
     async def _remove(self, namespaces: tuple[str, ...], stop: asyncio.Event) -> None:
-        await self._before_removing()
+        await self._call_before_removing_hook()
         self.seeded = self.maybe_overwritten = False
         await removal.remove(self._client, self._leader, namespaces, Progress(Phase.CLEANING, self._emit), stop)
         await self.remove_workload_keys(stop)
 
-    async def _before_removing(self) -> None:
+    async def _call_before_removing_hook(self) -> None:
         if self.before_removing is not None:
             await self.before_removing()
 

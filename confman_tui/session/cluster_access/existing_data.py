@@ -20,16 +20,16 @@ MAX_KEYS = 100_000
 
 
 class ExistingData(Dataset):
-    """The keys of the user's namespaces. Changing them raises UsageError; `claim` and `clean` do nothing."""
+    """The keys of the user's namespaces. Methods that would change them raise UsageError or do nothing."""
 
     @property
     def namespaces(self) -> tuple[str, ...]:
-        """The ``--namespace`` values. Only etcd keeps a leading slash; Consul's own client drops it, too."""
+        """The ``--namespace`` values. A leading slash is stripped, as Consul's own client does, except for etcd."""
         names = self.settings.namespaces
         return names if self._client.system is ETCD else tuple(name.lstrip("/") or "/" for name in names)
 
     async def count_keys(self, node: str) -> int:
-        """Count the cluster's keys or, for a user who may not count them, the keys that are read."""
+        """Count the cluster's keys; without the permission for that, count only the keys that the benchmark reads."""
         with contextlib.suppress(KeyReadOnlyError):
             return await super().count_keys(node)
         return len(self.keys)
@@ -38,7 +38,7 @@ class ExistingData(Dataset):
         """Do nothing: a benchmark that only reads need not reserve any keys."""
 
     async def announce_leftovers(self) -> None:
-        """Does nothing: leftovers could not be removed anyway."""
+        """Do nothing: data left by earlier runs could not be removed anyway."""
 
     async def survey(self, *, claimed_elsewhere: bool = True) -> Survey:
         return Survey("", (), ())
@@ -50,23 +50,24 @@ class ExistingData(Dataset):
         with contextlib.suppress(StoppedError):
             for number, name in enumerate(self.namespaces):
                 progress(number, len(self.namespaces))
-                found = await unless_stopped(self._keys_of(name, MAX_KEYS // len(self.namespaces)), self._stop)
+                found = await unless_stopped(self._list_keys(name, MAX_KEYS // len(self.namespaces)), self._stop)
                 if not found:
                     raise ClusterError(f"--namespace {name}: the cluster has no keys in it")
                 keys += found
         self.seeded = not self._stop.is_set()
         self.keys = tuple(keys) if self.seeded else ()
 
-    async def _keys_of(self, name: str, max_keys: int) -> list[tuple[str, str]]:
+    async def _list_keys(self, namespace: str, max_keys: int) -> list[tuple[str, str]]:
+        """Return up to ``max_keys`` (namespace, key) pairs."""
         node = self._leader() or self._monitor.live()[0]
         found: list[tuple[str, str]] = []
-        async with contextlib.aclosing(self._client.each_entry(node, name, values=False)) as entries:
+        async with contextlib.aclosing(self._client.each_entry(node, namespace, values=False)) as entries:
             async for entry in entries:
                 if len(found) >= max_keys:
-                    text = f"--namespace {name}: only its first {max_keys:,} keys are read"
+                    text = f"--namespace {namespace}: only its first {max_keys:,} keys are read"
                     self._emit(NoticeGiven(Level.INFO, text, self._clock()))
                     break
-                found.append((name, entry.key))
+                found.append((namespace, entry.key))
         return found
 
     async def remove_leftovers(self) -> None:
@@ -82,19 +83,19 @@ class ExistingData(Dataset):
         raise UsageError("--read-only: no keys are added")
 
     async def remove_filled(self) -> None:
-        """Does nothing: no entries were added."""
+        """Do nothing: no keys were added."""
 
     async def change_tier(self, name: str) -> None:
         raise UsageError("--read-only: no tier is seeded; the keys of --namespace are read")
 
     async def clean(self) -> None:
-        """Does nothing: this program has no data there."""
+        """Do nothing: this program has written no data to the cluster."""
 
 
-def refuse_writes(read_only: bool, names: Sequence[str]) -> None:
+def refuse_writes(read_only: bool, scenario_names: Sequence[str]) -> None:
     """Raise UsageError if nothing may be written but one of these scenarios writes."""
     reading = {scenario.name for scenario in CATALOGUE if scenario.workload.read_only}
-    writing = [name for name in names if read_only and name not in reading]
+    writing = [name for name in scenario_names if read_only and name not in reading]
     if writing:
         raise UsageError(
             f"--read-only: {', '.join(writing)} {'writes' if len(writing) == 1 else 'write'}; "

@@ -39,17 +39,18 @@ class ClusterFound:
     version: str = ""
     """The server's version; empty if unknown."""
     assumed: bool = False
-    """Whether no node has responded yet, so that the system or the protocol may turn out to be wrong."""
+    """Whether the system and protocol are only guessed, because no node has responded yet."""
     membership: Membership | None = None
     """The cluster's members, whose endpoints are ``nodes``; None if the system does not list its members."""
     offers_grpc: bool = False
-    """Whether workloads that prefer gRPC use it, even if ``access`` names another protocol."""
+    """Whether gRPC is available to workloads that prefer it, even if ``access`` names another protocol."""
 
     def access_for(self, workload: Workload) -> Access:
         return replace(self.access, protocol=GRPC) if workload.prefers_grpc and self.offers_grpc else self.access
 
     @property
     def title(self) -> str:
+        """The system's display name and version, such as ``etcd 3.5.16``."""
         return f"{SYSTEMS[self.access.system].facts.title} {self.version}".strip()
 
 
@@ -79,46 +80,46 @@ def api_key_for(system: System, settings: Settings) -> str:
     return settings.api_key if system.facts.takes_key and is_for_it else ""
 
 
-async def _with_members(found: ClusterFound, settings: Settings) -> ClusterFound:
-    """Add the membership, what a plug-in's setup detects, and with ``--discover`` the other members' endpoints."""
-    system = SYSTEMS[found.access.system]
+async def _with_members(cluster: ClusterFound, settings: Settings) -> ClusterFound:
+    """Add the membership, the options detected by a plug-in's setup, and with ``--discover`` all members' endpoints."""
+    system = SYSTEMS[cluster.access.system]
     if not (isinstance(system, ListsMembers) or system.facts.is_plugin):
-        return found
+        return cluster
     # Members may advertise https although the given endpoints are http.
     options = TlsOptions.of(settings)
-    tls = make_context(options) if settings.discover else context_for(found.nodes, options)
+    tls = make_context(options) if settings.discover else context_for(cluster.nodes, options)
     timeout_s = max(TIMEOUT_S, 4 * settings.poll_timeout_s)
     async with ClusterClient(
-        api_key_for(system, settings), nodes=found.nodes, tls=tls, access=found.access, timeout_s=timeout_s
+        api_key_for(system, settings), nodes=cluster.nodes, tls=tls, access=cluster.access, timeout_s=timeout_s
     ) as client:
-        detected = await run_setup(client, found.nodes, settings)
-        membership = await read_membership(client, found.nodes, discover=settings.discover, timeout_s=timeout_s)
-        access = replace(found.access, system=reference(found.access.system, detected), account=client.account)
-    return replace(found, nodes=membership.endpoints, membership=membership, access=access)
+        detected = await run_setup(client, cluster.nodes, settings)
+        membership = await read_membership(client, cluster.nodes, discover=settings.discover, timeout_s=timeout_s)
+        access = replace(cluster.access, system=reference(cluster.access.system, detected), account=client.account)
+    return replace(cluster, nodes=membership.endpoints, membership=membership, access=access)
 
 
-async def _identify(
-    settings: Settings, nodes: tuple[str, ...], tls: SSLContext, known: System | None, *, demo: bool
+async def _detect_system(
+    settings: Settings, nodes: tuple[str, ...], tls: SSLContext, configured: System | None, *, demo: bool
 ) -> tuple[DetectedSystem | None, EtcdProtocolSupport]:
-    """Return the system (None if no node responds) and, for etcd, the protocols that it serves."""
+    """Return (the system, or None if no node responds; the protocols served, if the system is etcd)."""
     found, failure, served = None, None, EtcdProtocolSupport()
     try:
-        among = (known,) if known else SYSTEMS.values()
-        found = DetectedSystem(known) if known is CONFMAN else await find_system(nodes, tls, among)
+        among = (configured,) if configured else SYSTEMS.values()
+        found = DetectedSystem(configured) if configured is CONFMAN else await find_system(nodes, tls, among)
     except ClusterError as error:
         failure = error
-    if settings.protocol != HTTP and (found.system if found else known) in (ETCD, None):
+    if settings.protocol != HTTP and (found.system if found else configured) in (ETCD, None):
         served = await etcd_protocols(nodes, tls)
         if served.version is not None:
             return DetectedSystem(ETCD, served.version), served
     if failure is not None or (found is None and not demo):
-        await refuse_unusable(settings, nodes, known)
+        await refuse_unusable(settings, nodes, configured)
     if failure is not None:
         raise failure
     return found, served
 
 
-def _protocol(settings: Settings, system: System, served: EtcdProtocolSupport) -> str:
+def _pick_protocol(settings: Settings, system: System, served: EtcdProtocolSupport) -> str:
     """Choose the protocol for polls, seeding, verification, and workloads without a preference."""
     if settings.protocol != GRPC:
         return GRPC if HTTP in served.lacking else HTTP
@@ -143,7 +144,7 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
                 raise unresolved[0] from None
     known = configured_system(settings.system, settings) if settings.system != AUTO else CONFMAN if demo else None
     tls = context_for(nodes, TlsOptions.of(settings))
-    found, served = await _identify(settings, nodes, tls, known, demo=bool(demo))
+    found, served = await _detect_system(settings, nodes, tls, known, demo=bool(demo))
     system = found.system if found is not None else known or (ETCD if settings.protocol == GRPC else CONFMAN)
     system = configured_system(SYSTEMS.reference_to(system), settings)
     facts = system.facts
@@ -162,7 +163,9 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
     account = Account.of(settings.user, settings.password)
     cluster = ClusterFound(
         nodes,
-        Access(SYSTEMS.reference_to(system), account, settings.consistency or "", _protocol(settings, system, served)),
+        Access(
+            SYSTEMS.reference_to(system), account, settings.consistency or "", _pick_protocol(settings, system, served)
+        ),
         found.version if found is not None else "",
         assumed=found is None and known in (None, ETCD) and not demo,
         offers_grpc=system is ETCD and settings.protocol != HTTP and GRPC not in served.lacking,

@@ -17,7 +17,7 @@ def tiers_in_use_lines(survey: Survey) -> list[str]:
 
 
 def nothing_to_remove_text(survey: Survey, tier: str | None) -> str:
-    """Explain why there is nothing to remove. ``tier`` is the only one requested; None means all."""
+    """Explain why there is nothing to remove. ``tier`` is the requested data set size; None means all tiers."""
     of = f" of tier {tier}" if tier is not None else ""
     if any(used.namespaces for used in survey.used):
         return f"nothing to remove: all that the cluster holds of confman-tui{of} is in use"

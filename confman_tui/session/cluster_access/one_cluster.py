@@ -1,4 +1,4 @@
-"""Checks before the first write that the endpoints are one cluster."""
+"""Checks before the first write that all endpoints belong to the same cluster."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from confman_tui.core.errors import UsageError
 from confman_tui.session.monitors.cluster_monitor import Monitor
 
 MAX_ELECTION_TIMEOUTS_TO_AGREE = 3
-"""The nodes of one cluster name the same leader, or none, after this many election timeouts."""
+"""Nodes that still report different leaders after this many election timeouts count as different clusters."""
 
 
 async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
-    """Raise UsageError if the polls show different clusters (by ID, or else by leader) or only learners."""
+    """Raise UsageError for different clusters (by ID, or else by leader) or, if ``writing``, for only learners."""
     membership = monitor.membership
     for node in monitor.view.nodes:
         if node.detail == OTHER_CLUSTER:

@@ -1,4 +1,4 @@
-"""Loads the system that the settings name, refuses what a plug-in can't do, and lets it prepare the cluster."""
+"""Loads the configured system, rejects settings that its plug-in doesn't support, and runs the plug-in's setup."""
 
 from __future__ import annotations
 

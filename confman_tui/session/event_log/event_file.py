@@ -23,7 +23,7 @@ from confman_tui.session.events import Event
 FLUSH_INTERVAL_S = 1.0
 FLUSHES_PER_GZIP_MEMBER = 60
 MAX_QUEUED_EVENTS = 200_000
-"""Events beyond this are dropped and counted when the disk is slow."""
+"""Queue limit for a slow disk; further events are dropped and counted."""
 _COMPRESSION_LEVEL = 3
 """Takes half the time of zlib's default level, and makes the file a tenth larger."""
 _MAX_BATCH_EVENTS = 1_000
@@ -80,31 +80,31 @@ class EventsWriter:
                 try:
                     self._flush(last)
                 except OSError as error:
-                    self._fail(error)
+                    self._report_write_error(error)
                 if last or len(self._queued_events) < _MAX_BATCH_EVENTS:
                     break
         try:
             self._file.close()
         except OSError as error:
-            self._fail(error)
+            self._report_write_error(error)
 
-    def _flush(self, ended: bool) -> None:
-        plain = self._unwritten_header + b"".join(self._lines())
+    def _flush(self, final: bool) -> None:
+        plain = self._unwritten_header + b"".join(self._pop_encoded_lines())
         self._unwritten_header = b""
-        if not plain and not ended:
+        if not plain and not final:
             return
         packed = self._compressor.compress(plain)
         self._flushes += 1
-        if ended or self._flushes >= FLUSHES_PER_GZIP_MEMBER:
+        if final or self._flushes >= FLUSHES_PER_GZIP_MEMBER:
             packed += self._compressor.flush(zlib.Z_FINISH)
             self._compressor, self._flushes = _new_gzip_member(), 0
         else:
             packed += self._compressor.flush(zlib.Z_SYNC_FLUSH)
         _write_all(self._file, packed)
-        if ended:
+        if final:
             os.fsync(self._file.fileno())
 
-    def _lines(self) -> Iterator[bytes]:
+    def _pop_encoded_lines(self) -> Iterator[bytes]:
         for _ in range(min(len(self._queued_events), _MAX_BATCH_EVENTS)):
             at, event = self._queued_events.popleft()
             try:
@@ -114,7 +114,7 @@ class EventsWriter:
                 continue
             yield b"\n"
 
-    def _fail(self, error: OSError) -> None:
+    def _report_write_error(self, error: OSError) -> None:
         if self.error:
             return
         self.error = f"{self.path} can't be written: {os_error_text(error)}"

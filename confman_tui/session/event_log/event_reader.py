@@ -10,7 +10,7 @@ from confman_tui.session.event_log.event_codec import EventCodec
 
 
 class EventsReader(EventLines):
-    """Reads and decodes a run's event file; raises as `EventLines` does."""
+    """Reads and decodes a run's event file. Raises ResultsError if it is unreadable, too large or not an event log."""
 
     def __init__(self, path: Path) -> None:
         super().__init__(path, EventCodec())

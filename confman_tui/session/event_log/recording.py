@@ -20,27 +20,27 @@ from confman_tui.session.events import (
 )
 
 RECORD_AFTER_END_S = 5.0
-"""Long enough to include the recovery from an election near the run's end."""
+"""Seconds of recording after a run's end, to include the recovery from a late election."""
 
 
 UNCHANGED_GAUGE_INTERVAL_S = 30.0
 
 
 class StateEvents:
-    """The latest event of each kind that describes a state; a run's event file begins with them."""
+    """Stores the latest event of each type that describes a state. A run's event file begins with these events."""
 
-    _KINDS = (ConfigurationChanged, PhaseChanged, ClusterChanged, HealthChanged, WatchModeChanged, GeneratorWatched)
-    """In the order in which a front end gets them."""
+    _TYPES = (ConfigurationChanged, PhaseChanged, ClusterChanged, HealthChanged, WatchModeChanged, GeneratorWatched)
+    """Listed in the order in which a front end receives the events."""
 
     def __init__(self) -> None:
         self._latest: dict[type, Event] = {}
 
     def update(self, event: Event) -> None:
-        if isinstance(event, self._KINDS):
+        if isinstance(event, self._TYPES):
             self._latest[type(event)] = event
 
     def __iter__(self) -> Iterator[Event]:
-        return (self._latest[kind] for kind in self._KINDS if kind in self._latest)
+        return (self._latest[kind] for kind in self._TYPES if kind in self._latest)
 
 
 class WatchEventFilter:
@@ -59,18 +59,18 @@ class WatchEventFilter:
             case GeneratorWatched():
                 return False
             case ClusterChanged(news=False):
-                return self._is_due("view", at)
+                return self._save_interval_elapsed("view", at)
             case HealthChanged(news=False):
-                return self._is_due("health", at)
+                return self._save_interval_elapsed("health", at)
             case MetricsScraped(scrape) if not self._fast_polling:
-                return self._is_due(scrape.node, at)
+                return self._save_interval_elapsed(scrape.node, at)
             case _:
                 return True
 
-    def _is_due(self, what: str, at: float) -> bool:
-        due = at - self._last_saved_at.get(what, 0.0) >= UNCHANGED_GAUGE_INTERVAL_S
+    def _save_interval_elapsed(self, reading_key: str, at: float) -> bool:
+        due = at - self._last_saved_at.get(reading_key, 0.0) >= UNCHANGED_GAUGE_INTERVAL_S
         if due:
-            self._last_saved_at[what] = at
+            self._last_saved_at[reading_key] = at
         return due
 
 
@@ -81,13 +81,13 @@ class Recording:
         self,
         folder: RunFolder,
         at: float,
-        before: Iterable[Event],
+        state_events: Iterable[Event],
         on_error: Callable[[str], None],
         *,
         sparse: bool = False,
     ) -> None:
-        """Open the file and write ``before``, the events that describe the current state. With ``sparse``, events are
-        thinned out by `WatchEventFilter`. ``on_error`` may be called from any thread."""
+        """Open the file and write ``state_events`` with the timestamp ``at`` (epoch seconds). With ``sparse``, events
+        pass through `WatchEventFilter`. ``on_error`` may be called from any thread."""
         self.folder = folder
         self._event_filter = WatchEventFilter() if sparse else None
         self._record_until: float | None = None
@@ -96,7 +96,7 @@ class Recording:
             self._writer = EventsWriter(folder.path / EVENTS, at, on_error=on_error)
         except ResultsError as error:
             on_error(str(error))
-        for event in before:
+        for event in state_events:
             self.write(at, event)
 
     def write(self, at: float, event: Event) -> None:
@@ -104,7 +104,7 @@ class Recording:
             self._writer.write(at, event)
 
     def end_soon(self, at: float) -> None:
-        """Note the run's end; events are still recorded for some seconds. Only the first call counts."""
+        """Schedule the recording's end for `RECORD_AFTER_END_S` after ``at``. Only the first call counts."""
         if self._record_until is None:
             self._record_until = at + RECORD_AFTER_END_S
 

@@ -55,18 +55,19 @@ class RecordedEvents:
 
     @property
     def remark(self) -> str:
-        """A sentence about the events that were skipped, or "". It is final only after all events have been decoded."""
+        """A message about skipped events, or "". It is final only after all events have been decoded."""
         return self._reader.remark
 
     def count_until(self, at: float) -> int:
         return bisect_right(self._times, at)
 
     def events(self, first: int, stop: int) -> Iterator[tuple[float, Event]]:
+        """Yield (time, event) for the indexes in ``range(first, stop)``, skipping unreadable events."""
         for _, at, event in self.numbered(first, stop):
             yield at, event
 
     def numbered(self, first: int, stop: int) -> Iterator[tuple[int, float, Event]]:
-        """Yield (index, time, event) for this range of indexes, skipping unreadable events."""
+        """Like `events`, but yield (index, time, event)."""
         for number in range(first, min(stop, len(self._lines))):
             if number in self._skipped_indexes:
                 continue
@@ -76,10 +77,10 @@ class RecordedEvents:
             except EventLineError as error:
                 self.leave_out(number, error)
 
-    def leave_out(self, number: int, error: ValueError) -> None:
-        """Count an unreadable or invalid event, and skip it from now on."""
-        if number not in self._skipped_indexes:
-            self._skipped_indexes.add(number)
+    def leave_out(self, index: int, error: ValueError) -> None:
+        """Count the event at this index as invalid, and skip it from now on."""
+        if index not in self._skipped_indexes:
+            self._skipped_indexes.add(index)
             self._reader.count_error(error)
 
 
@@ -123,7 +124,7 @@ class ReplayClock:
         self._paused = paused
 
     def change_speed(self, step: int) -> bool:
-        """Change to the next of `SPEEDS`, up for 1 and down for -1; False if there is none."""
+        """Switch to the next faster (``step`` 1) or slower (-1) of `SPEEDS`; return False if there is none."""
         place = SPEEDS.index(self._speed) + step
         if not 0 <= place < len(SPEEDS):
             return False
@@ -133,7 +134,7 @@ class ReplayClock:
 
 
 class ReplaySession:
-    """The `SessionCommands` of a replay: `due` returns recorded events, and commands are refused."""
+    """Implements `SessionCommands` for a replay: supplies the recorded events, and refuses all commands."""
 
     def __init__(self, recording: RecordedEvents, clock: ReplayClock) -> None:
         self.recording = recording
@@ -152,22 +153,21 @@ class ReplaySession:
         self._next_index = self.recording.count_until(self.clock())
         return self._next_index
 
-    def _refuse(self, *_: object, **__: object) -> None:
+    def _refuse_command(self, *_: object, **__: object) -> None:
         if self._sink is not None:
             self._sink(NoticeGiven(Level.WARNING, REFUSAL_TEXT, self.clock()))
 
     # -- commands of the TUI
 
-    run_scenarios = stop = choose_tier = override = change_rate = vary = set_routing = sweep = find_capacity = (
-        reset_data
-    ) = _refuse
-    confirm_seeding = remove_leftovers = retry = start_demo = cause_fault = revive = drill = compare_data = _refuse
+    run_scenarios = stop = choose_tier = override = change_rate = vary = set_routing = sweep = _refuse_command
+    confirm_seeding = remove_leftovers = retry = start_demo = cause_fault = revive = drill = _refuse_command
+    find_capacity = reset_data = compare_data = _refuse_command
 
     def start(self, sink: Sink) -> None:
         self._sink = sink
 
     def report_tui_lag(self, seconds: float) -> None:
-        """Ignored: nothing is measured."""
+        """Do nothing: a replay measures nothing."""
 
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
         raise FaultRefusedError(REFUSAL_TEXT)
@@ -176,7 +176,7 @@ class ReplaySession:
         raise FaultRefusedError(REFUSAL_TEXT)
 
     def quit(self) -> None:
-        """Does nothing: a replay has nothing to stop."""
+        """Do nothing: a replay has nothing to stop."""
 
     def leftover_data_text(self) -> str:
         return ""

@@ -46,17 +46,18 @@ from confman_tui.systems.signs import signs_of
 DRAIN_INTERVAL_S = 0.2
 """How often finished writes are collected (drained) during fast polling and outside runs."""
 QUIET_RUN_DRAIN_INTERVAL_S = 0.5
-"""The same interval during an undisturbed run. It is longer because each wake-up of this loop delays a request."""
+"""The drain interval during an undisturbed run: longer, because each wake-up of the event loop delays a request."""
 UNCHANGED_VIEW_INTERVAL_S = 1.0
 FAST_POLLING_WAIT_S = 0.3
-"""The longest delay of a fault while fast polling starts, so that the state before it is known precisely."""
+"""The max time that a fault is delayed for fast polling to start and record the state just before the fault."""
 HEALTH_CONCLUSIVE_TIMEOUT_S = 8.0
 """How long health may stay undecided: enough for two checks to time out, or to detect a stuck applied index."""
 LAG_TIMER_S, QUIET_RUN_LAG_TIMER_S = 0.25, 0.5
 
 
 class ChangeListener(Protocol):
-    """Gets changes of the cluster before the front ends do. Called on the monitor's loop; must return at once."""
+    """Receives each new view of the cluster and each single change (`Fact`) before the front ends do. Called on the
+    monitor's loop; must return at once."""
 
     def on_view(self, view: ClusterView) -> None: ...
 
@@ -73,18 +74,17 @@ class Monitor:
     """Polls the nodes and probes writes from `start` to `stop`, and emits what it observes."""
 
     listener: ChangeListener
-    """Set before `start`."""
+    """Receives the observations; must be set before `start`."""
     recording_writes = False
     """Whether the probe's writes have their own keys and are recorded."""
     open_window: WriteWindow | None = None
-    """The current write downtime, if any."""
     loop_lag_s = 0.0
     windows: list[WriteWindow]
     """Periods of write downtime that ended since the last run began."""
     metrics: MetricsHistory
     register_listeners: list[Callable[[Operation], None]]
     """Called with each finished read or write of a register (a key that tests for stale reads); must not block."""
-    _worst_lag_s = 0.0
+    _max_loop_lag_s = 0.0
     _last_freeze = (0.0, 0.0)
     """Start and end of the last noticeable freeze of this process."""
     _view_emitted_at = 0.0
@@ -94,15 +94,10 @@ class Monitor:
     _fast_polling_began: asyncio.Event
 
     def __init__(
-        self,
-        options: ObserverOptions,
-        emit: Sink,
-        on_view: Callable[[ClusterView], None],
-        clock: Clock = now,
+        self, options: ObserverOptions, emit: Sink, on_view: Callable[[ClusterView], None], clock: Clock = now
     ) -> None:
         """Prepare to poll. ``on_view`` gets the view after each poll, before any other listener."""
         self.names = short_names(options.nodes)
-        """The short display name of each endpoint."""
         self.facts = SYSTEMS[options.access.system].facts
         """The fixed properties of the system under test, such as its title and election timeout."""
         self.windows = []
@@ -111,7 +106,7 @@ class Monitor:
         self.machine = ViewMachine(options.membership or options.nodes)
         """The state machine that derives the view of the cluster from the polls."""
         write_times = SharedWriteTimes()
-        self.recorder = HistoryRecorder(write_times, self._on_load_trouble)
+        self.recorder = HistoryRecorder(write_times, self._poll_faster_threadsafe)
         self.pace = options.pace
         """The configured intervals of polls and probe writes."""
         self.metrics = MetricsHistory()
@@ -123,12 +118,12 @@ class Monitor:
             self.recorder,
             write_times,
             self._on_poll,
-            on_trouble=self._on_observer_trouble,
+            on_trouble=self._emit_warning,
             on_mode=self._on_polling_mode,
             clock=clock,
-            on_register=self._on_register,
+            on_register=self._on_register_operation,
             on_scrape=self._on_scrape,
-            on_members=self._on_members,
+            on_members=self._on_membership_read,
         )
         self.register_listeners = []
         self._certificate_errors_by_node = {}
@@ -144,7 +139,7 @@ class Monitor:
         await self.observer.start()
         self._tasks = [
             asyncio.create_task(self._drain_forever(), name="drain"),
-            asyncio.create_task(self._measure_lag(), name="lag"),
+            asyncio.create_task(self._measure_loop_lag_forever(), name="lag"),
         ]
 
     async def stop(self) -> None:
@@ -166,20 +161,20 @@ class Monitor:
                     self._poll_processed.clear()
                     await self._poll_processed.wait()
 
-    def _on_load_trouble(self, reason: str) -> None:
+    def _poll_faster_threadsafe(self, reason: str) -> None:
         # On the load's thread. The loop may be gone if the user left at once.
         loop = self._loop
         if loop is not None:
             with contextlib.suppress(RuntimeError):
                 loop.call_soon_threadsafe(self.observer.poll_faster, reason)
 
-    def _on_observer_trouble(self, text: str) -> None:
+    def _emit_warning(self, text: str) -> None:
         self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
 
-    def _on_polling_mode(self, alert: bool, at: float, reason: str) -> None:
-        if alert:
+    def _on_polling_mode(self, fast: bool, at: float, reason: str) -> None:
+        if fast:
             self._fast_polling_began.set()
-        self._emit(WatchModeChanged(alert, at, reason, self.pace))
+        self._emit(WatchModeChanged(fast, at, reason, self.pace))
 
     def _on_scrape(self, scrape: NodeScrape) -> None:
         self.metrics.add(scrape)
@@ -208,7 +203,7 @@ class Monitor:
         return self.machine.view(self._clock())
 
     def live(self) -> tuple[str, ...]:
-        """Return the responding nodes, or all nodes if none responds, so that a recovery is noticed."""
+        """Return the responding nodes or, if there are none, all nodes, so that a recovery is noticed."""
         return self.responding() or self.nodes
 
     def responding(self) -> tuple[str, ...]:
@@ -231,7 +226,7 @@ class Monitor:
         return f"{local_limit}{term}{', '.join(parts)}{stranger}{slow}"
 
     async def wait_for(self, condition: Callable[[ClusterView], bool], deadline_s: float) -> bool:
-        """Wait until the view fulfils a condition; False if it does not within the deadline."""
+        """Wait until the view fulfils a condition; return False if it does not within ``deadline_s`` seconds."""
         try:
             async with asyncio.timeout(deadline_s):
                 while not condition(self.view):
@@ -252,7 +247,7 @@ class Monitor:
         await self.wait_for(lambda view: all(node.state is not NodeState.UNKNOWN for node in view.nodes), deadline_s)
 
     async def settled_health(self, stopped: Callable[[], bool] = bool) -> ClusterHealth:
-        """Wait until the health checks are conclusive, at most for some seconds or until a stop; return the health."""
+        """Return the health once its checks are conclusive, ``stopped()`` is true, or some seconds have passed."""
         began = self._clock()
 
         def is_settled(view: ClusterView) -> bool:
@@ -289,11 +284,11 @@ class Monitor:
 
     # -- what comes in
 
-    def _on_register(self, operation: Operation) -> None:
+    def _on_register_operation(self, operation: Operation) -> None:
         for listener in self.register_listeners:
             listener(operation)
 
-    def _on_members(self, read: MembersRead) -> None:
+    def _on_membership_read(self, read: MembersRead) -> None:
         assert read.membership is not None
         before, self.machine.membership = self.membership, read.membership
         self.names.update(short_names(self.nodes))
@@ -308,7 +303,7 @@ class Monitor:
         )
         if self._why_polls_not_sent:
             if self._why_polls_not_sent != local_limit:
-                self._on_observer_trouble(f"the nodes can't be polled; {self._why_polls_not_sent}")
+                self._emit_warning(f"the nodes can't be polled; {self._why_polls_not_sent}")
             return
         if poll.kind is PollKind.UNTRUSTED:
             self._certificate_errors_by_node[poll.node] = poll.detail
@@ -327,7 +322,7 @@ class Monitor:
         if self.machine.changed or view.at - self._view_emitted_at >= UNCHANGED_VIEW_INTERVAL_S:
             self._view_emitted_at = view.at
             self._emit(ClusterChanged(view, self.loop_lag_s, news=self.machine.changed))
-        self.health.on_poll(poll, view, view_changed=self.machine.changed, under_load=self._is_run_without_trouble())
+        self.health.on_poll(poll, view, view_changed=self.machine.changed, under_load=self._is_undisturbed_run())
         self._poll_processed.set()
 
     def drain(self) -> None:
@@ -346,30 +341,30 @@ class Monitor:
             self._emit(WindowClosed(replace(window, stood_still_s=max(still_s, 0.0))))
         self.listener.on_writes(drained)
 
-    def _is_run_without_trouble(self) -> bool:
+    def _is_undisturbed_run(self) -> bool:
         return self.recording_writes and not self.observer.polling_fast and self.open_window is None
 
     async def _drain_forever(self) -> None:
         while True:
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(
-                    QUIET_RUN_DRAIN_INTERVAL_S if self._is_run_without_trouble() else DRAIN_INTERVAL_S
+                    QUIET_RUN_DRAIN_INTERVAL_S if self._is_undisturbed_run() else DRAIN_INTERVAL_S
                 ):
                     await self._fast_polling_began.wait()
                     self._fast_polling_began.clear()
             self.drain()
 
-    async def _measure_lag(self) -> None:
+    async def _measure_loop_lag_forever(self) -> None:
         loop = asyncio.get_running_loop()
         while True:
-            wait_s = QUIET_RUN_LAG_TIMER_S if self._is_run_without_trouble() else LAG_TIMER_S
+            wait_s = QUIET_RUN_LAG_TIMER_S if self._is_undisturbed_run() else LAG_TIMER_S
             due = loop.time() + wait_s
             await asyncio.sleep(wait_s)
             self.loop_lag_s = max(0.0, loop.time() - due)
-            self._worst_lag_s = max(self._worst_lag_s, self.loop_lag_s)
+            self._max_loop_lag_s = max(self._max_loop_lag_s, self.loop_lag_s)
             if self.loop_lag_s > LAG_TIMER_S:
                 self._last_freeze = (self._clock() - self.loop_lag_s, self._clock())
 
     def pop_max_loop_lag_s(self) -> float:
-        worst, self._worst_lag_s = self._worst_lag_s, 0.0
+        worst, self._max_loop_lag_s = self._max_loop_lag_s, 0.0
         return worst

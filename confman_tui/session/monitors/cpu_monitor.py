@@ -1,5 +1,5 @@
-"""Measures once a second the CPU used by this program, its machine and the nodes on it. To spare the load, a helper
-thread reads only a few files in ``/proc``; the slow search for processes is rare, and repeated when one is gone."""
+"""Measures once a second the CPU used by this program, its machine and the local nodes. To avoid slowing the load, a
+helper thread reads only a few files in ``/proc``; the slow process search runs rarely, or after a process exits."""
 
 from __future__ import annotations
 
@@ -23,8 +23,9 @@ from confman_tui.session.events import GeneratorWatched, Sink
 _Key = TypeVar("_Key", int, str)
 
 PERIOD_S = 1.0
+"""Seconds between CPU readings."""
 READ_AHEAD_S = 0.03
-"""A reading is taken this long before the end of the run's second, so that it is ready when the sample comes."""
+"""CPU use is read this long before each one-second load sample ends, so that the reading is ready for the sample."""
 MIN_READING_INTERVAL_S = 0.25
 CHILD_SEARCH_INTERVAL_S = 5.0
 MIN_NODE_SEARCH_INTERVAL_S, MAX_NODE_SEARCH_INTERVAL_S = 3.0, 60.0
@@ -37,7 +38,7 @@ MAX_TUI_SILENCE_S = 1.5
 
 @dataclass(frozen=True, slots=True)
 class CpuReading:
-    """CPU used since the previous reading."""
+    """The CPU use during the ``seconds`` since the previous reading."""
 
     seconds: float
     machine: float | None
@@ -58,7 +59,7 @@ class CpuReading:
 
 
 class CpuMeter:
-    """Reads CPU times. For one thread at a time; `read` blocks for about a millisecond, or longer for a search."""
+    """Reads CPU times. Not thread-safe; `read` blocks for about a millisecond, or longer if it searches processes."""
 
     def __init__(
         self,
@@ -92,13 +93,13 @@ class CpuMeter:
     def read(self) -> CpuReading:
         """Return the CPU use since the last call; the first call only takes the starting values."""
         at = self._monotonic()
-        self._find_nodes(at)
+        self._find_node_processes(at)
         if at - self._last_child_search_at >= CHILD_SEARCH_INTERVAL_S:
             self._last_child_search_at = at
-            self._find_children()
+            self._find_child_processes()
         seconds = at - self._last_read_at if self._last_read_at is not None else 0.0
         self._last_read_at = at
-        machine, wait = self._read_machine(), self._read_run_queue_share(seconds)
+        machine, wait = self._read_machine_cpu_share(), self._read_run_queue_share(seconds)
         spent: dict[int, float] = {self._pid: time.process_time()}
         _collect_cpu_times(self._children, spent)
         _collect_cpu_times(self._node_processes, spent)
@@ -123,7 +124,7 @@ class CpuMeter:
             return None
         return min(1.0, max(0.0, (wait - before[1]) / seconds))
 
-    def _read_machine(self) -> float | None:
+    def _read_machine_cpu_share(self) -> float | None:
         try:
             times = psutil.cpu_times()
         except (psutil.Error, OSError):
@@ -140,7 +141,7 @@ class CpuMeter:
         """Search for this program's child processes at the next reading. Thread-safe."""
         self._last_child_search_at = -math.inf
 
-    def _find_children(self) -> None:
+    def _find_child_processes(self) -> None:
         with suppress(psutil.Error, OSError):
             nodes = {process.pid for process in self._node_processes.values()}
             found = {
@@ -148,7 +149,7 @@ class CpuMeter:
             }
             self._children = {pid: self._children.get(pid, child) for pid, child in found.items()}
 
-    def _find_nodes(self, at: float) -> None:
+    def _find_node_processes(self, at: float) -> None:
         if self._get_demo_pids is not None:
             pids = self._get_demo_pids()
             for node, pid in pids.items():
@@ -173,14 +174,14 @@ class CpuMeter:
             self._node_processes.update(processes_of(missing))
 
 
-def _collect_cpu_times(processes: dict[_Key, psutil.Process], spent: dict[int, float]) -> None:
-    """Add the CPU seconds of these processes to ``spent``, by pid, and forget processes that are gone."""
+def _collect_cpu_times(processes: dict[_Key, psutil.Process], cpu_s_by_pid: dict[int, float]) -> None:
+    """Add each process's CPU seconds to ``cpu_s_by_pid``, and remove exited processes from ``processes``."""
     for key, process in list(processes.items()):
         cpu = _cpu_s(process)
         if cpu is None:
             del processes[key]
         else:
-            spent[process.pid] = cpu
+            cpu_s_by_pid[process.pid] = cpu
 
 
 def _cpu_s(process: psutil.Process) -> float | None:
@@ -235,14 +236,13 @@ class GeneratorMonitor:
                 await self._has_read.wait()
 
     def begin_run(self) -> None:
-        """Note the start of a run, whose first second must not include earlier use."""
+        """Take a reading now, so that the run's first second does not include earlier CPU use."""
         self.align(self._clock())
         self._wake.set()
 
-    def align(self, at: float) -> None:
-        """Time further readings to fall just before each one-second sample of the run ends; one sample ends at
-        ``at``."""
-        self._reading_schedule_start = at - READ_AHEAD_S
+    def align(self, sample_end: float) -> None:
+        """Schedule further readings just before the ends of the run's one-second samples."""
+        self._reading_schedule_start = sample_end - READ_AHEAD_S
 
     async def _sample_forever(self) -> None:
         await asyncio.to_thread(self._meter.read)

@@ -1,5 +1,5 @@
-"""Explains spurious elections (those whose old leader had not failed) by signs of overload (strain) in node metrics:
-slow heartbeats, slow WAL fsyncs and snapshots. No I/O."""
+"""Explains spurious elections (where the old leader had not failed) by signs of overload (strain) in node metrics: slow
+heartbeats, slow WAL fsyncs and snapshots. No I/O."""
 
 from __future__ import annotations
 
@@ -50,9 +50,9 @@ class ElectionStrain:
                 ready.append(whole)
         return tuple(ready)
 
-    def _strain_text(self, node: str, name: str, term_at: float) -> str:
-        strain = self._metrics.strain(node, term_at - LOOK_BACK_S, term_at)
-        span = self._metrics.activity(node, term_at - LOOK_BACK_S, term_at)
+    def _strain_text(self, node: str, node_label: str, term_advanced_at: float) -> str:
+        strain = self._metrics.strain(node, term_advanced_at - LOOK_BACK_S, term_advanced_at)
+        span = self._metrics.activity(node, term_advanced_at - LOOK_BACK_S, term_advanced_at)
         if strain is None or span is None:
             return ""
         # an abandoned heartbeat round is in no histogram, but the late response that it waited for is
@@ -63,18 +63,20 @@ class ElectionStrain:
             *(_slow_duration_texts("a WAL fsync", strain.slow_flushes)),
             *(["a snapshot was taken"] if strain.snapshot_bytes else []),
         ]
-        return f"on {name} {' and '.join(parts)}, in the {span.until - span.since:.0f} s around it" if parts else ""
+        return (
+            f"on {node_label} {' and '.join(parts)}, in the {span.until - span.since:.0f} s around it" if parts else ""
+        )
 
 
-def _slow_duration_texts(what: str, slow: Durations | None) -> list[str]:
-    if slow is None:
+def _slow_duration_texts(operation: str, durations: Durations | None) -> list[str]:
+    if durations is None:
         return []
-    if slow.p99_ms is not None:
-        return [f"{what} took {slow.p99_ms:,.0f} ms (p99)"]
-    low, high = round(slow.slowest_over_ms), slow.slowest_at_most_ms
+    if durations.p99_ms is not None:
+        return [f"{operation} took {durations.p99_ms:,.0f} ms (p99)"]
+    low, high = round(durations.slowest_over_ms), durations.slowest_at_most_ms
     if isinf(high):
-        return [f"{what} took more than {low:,} ms"]
-    return [f"{what} took {low:,} ms" if low == round(high) else f"{what} took {low:,} to {high:,.0f} ms"]
+        return [f"{operation} took more than {low:,} ms"]
+    return [f"{operation} took {low:,} ms" if low == round(high) else f"{operation} took {low:,} to {high:,.0f} ms"]
 
 
 def _term_advanced_at(election: Election) -> float:

@@ -28,7 +28,8 @@ _RENEW_FAST_POLLING_EVERY_S = 1.0
 
 
 class FaultTracker:
-    """Injects faults and emits `FaultCaused` when they are observed. Used on the session's loop."""
+    """Injects faults and emits `FaultCaused` when they are observed. ``by`` arguments name who requested a fault: the
+    user, a schedule or a drill. Used on the session's loop."""
 
     def __init__(self, monitor: Monitor, injector: FaultInjector, recovery_timer: RecoveryTimer, emit: Sink) -> None:
         self.injector = injector
@@ -40,7 +41,7 @@ class FaultTracker:
         self._leaderless_since: float | None = None
 
     async def prepare(self, kind: FaultKind, target: str, nodes: Sequence[str], *, by: str) -> None:
-        """Start fast polling, and prepare a fault on the nodes that ``target`` currently refers to."""
+        """Start fast polling and prepare a fault on ``nodes``. ``target`` describes them, such as "the leader"."""
         listed = [node for node in nodes if node in self.log.view.membership.endpoints]
         await asyncio.gather(
             self._monitor.start_fast_polling(f"{kind} of {target}, by {by}"),
@@ -57,16 +58,16 @@ class FaultTracker:
         keep_quorum: bool = True,
         peer: str = "",
     ) -> Fault:
-        """Request a fault or an undo at once; see `FaultInjector.inject`."""
+        """Request a fault or an undo at once; `FaultInjector.inject` describes the arguments."""
         request = self.injector.inject(kind, node, by, amount, keep_quorum=keep_quorum, peer=peer)
-        self._on_requested(request)
+        self._on_fault_requested(request)
         return request
 
     def revive(self, *, by: str) -> None:
-        """Undo all faults that can be undone. Raises FaultRefusedError if there is none, or if one fails."""
+        """Undo all faults that can be undone. Raises FaultRefusedError if there is none, or if an undo fails."""
         done, failed = self.injector.revive(by)
         for request in done:
-            self._on_requested(request)
+            self._on_fault_requested(request)
         if failed:
             raise FaultRefusedError("; ".join(failed))
         if not done:
@@ -74,15 +75,14 @@ class FaultTracker:
 
     def on_view(self, view: ClusterView) -> None:
         self.log.observe(view)
-        self._report_changes()
+        self._report_fault_transitions()
         self._undo_if_leaderless(view)
         if view.at - self._fast_polling_renewed_at > _RENEW_FAST_POLLING_EVERY_S and self.unsettled():
             self._fast_polling_renewed_at = view.at
             self._monitor.observer.poll_faster("a fault or a recovery is in progress")
 
     def _undo_if_leaderless(self, view: ClusterView) -> None:
-        """Undo the active faults if they cause an unintended outage: no leader, or a leader that completes no
-        writes."""
+        """Undo the active faults if they unintentionally leave no leader, or a leader that completes no writes."""
         active = [cycle for cycle in self.log.awaiting_undo() if cycle.ended_at is None]
         working = view.leader is not None and self._monitor.open_window is None
         if working or not active or any(cycle.may_lose_quorum for cycle in active):
@@ -107,7 +107,7 @@ class FaultTracker:
         return [cycle for cycle in self.log.unrecovered() if cycle.pending or cycle.recovering]
 
     async def settle(self, stopped: Callable[[], bool], limit_s: float) -> None:
-        """Wait until each effect and recovery was observed or is overdue."""
+        """Wait up to ``limit_s`` or until ``stopped()`` for each fault's effect and recovery to be seen or overdue."""
         await self._monitor.wait_for(lambda view: stopped() or not self.unsettled(), limit_s)
 
     def left_down(self) -> list[ExitReason]:
@@ -123,45 +123,45 @@ class FaultTracker:
             if cycle.needs_undo or cycle.node not in self.log.view.responding
         ]
 
-    def _on_requested(self, request: Fault) -> None:
-        self._report_changes()
+    def _on_fault_requested(self, request: Fault) -> None:
+        self._report_fault_transitions()
         if request.command is None:
-            self._on_took_effect(request)
+            self._on_fault_took_effect(request)
             return
-        self._notice(f"{request.kind} {self.injector.short_name(request.node)}: running {request.command.line}")
+        self._emit_notice(f"{request.kind} {self.injector.short_name(request.node)}: running {request.command.line}")
         if any(cycle.undo is request for cycle in self.log.unrecovered()):
-            self._time_recovery(request)
+            self._start_recovery_timer(request)
 
-    def _on_took_effect(self, fault: Fault) -> None:
-        self._time_recovery(fault)
+    def _on_fault_took_effect(self, fault: Fault) -> None:
+        self._start_recovery_timer(fault)
         self._emit(FaultCaused(fault))
 
-    def _time_recovery(self, fault: Fault) -> None:
+    def _start_recovery_timer(self, fault: Fault) -> None:
         self._recovery_timer.on_fault(fault)
         if fault.kind not in ALL_FAULTS:
             self._monitor.observer.track_recovery(fault.node)
 
-    def _report_changes(self) -> None:
+    def _report_fault_transitions(self) -> None:
         for cycle, change in self.log.take_changes():
             fault, name = cycle.fault, self.injector.short_name(cycle.node)
             match change:
                 case FaultTransition.FINISHED if fault.command is not None and cycle.finished_at is not None:
                     how = fault.command.problem or f"returned after {cycle.finished_at - fault.at:.2f} s"
-                    self._notice(f"{fault.kind} {name}: the command {how}", warn=bool(fault.command.problem))
+                    self._emit_notice(f"{fault.kind} {name}: the command {how}", warn=bool(fault.command.problem))
                 case FaultTransition.CONFIRMED:
-                    self._on_took_effect(cycle.observed)
+                    self._on_fault_took_effect(cycle.observed)
                 case FaultTransition.NO_EFFECT:
-                    self._notice(report.no_effect_text(cycle), warn=True)
+                    self._emit_notice(report.no_effect_text(cycle), warn=True)
                     self.injector.undo_unconfirmed(cycle)
                 case FaultTransition.UNDONE if cycle.undo is not None:
                     self._emit(FaultCaused(cycle.undo))
                 case FaultTransition.UNDO_FAILED if cycle.undo is not None:
-                    self._notice(f"{cycle.undo.kind} {name}: {cycle.undo_problem}", warn=True)
+                    self._emit_notice(f"{cycle.undo.kind} {name}: {cycle.undo_problem}", warn=True)
                 case FaultTransition.RETURNED_EARLY if (undo := external_undo(cycle)) is not None:
-                    self._on_took_effect(undo)
-                    self._notice(report.external_undo_text(cycle), warn=True)
+                    self._on_fault_took_effect(undo)
+                    self._emit_notice(report.external_undo_text(cycle), warn=True)
                 case FaultTransition.OVERDUE:
-                    self._notice(report.left_down_text(cycle, self.injector.remedy), warn=True)
+                    self._emit_notice(report.left_down_text(cycle, self.injector.remedy), warn=True)
 
-    def _notice(self, text: str, *, warn: bool = False) -> None:
+    def _emit_notice(self, text: str, *, warn: bool = False) -> None:
         self._emit(NoticeGiven(Level.WARNING if warn else Level.INFO, text, self._monitor.view.at))

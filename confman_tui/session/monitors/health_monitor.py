@@ -13,18 +13,18 @@ from confman_tui.systems.vitals import HealthLimits
 INTERVAL_S = 1.0
 INCONCLUSIVE_HEALTH_INTERVAL_S = 0.25
 UNDER_LOAD_EVERY_S = 5.0
-"""The interval during an undisturbed run, where any work on this thread delays the load's requests."""
+"""The interval during an undisturbed run: longer, because any work on this thread delays the load's requests."""
 
 
 class HealthMonitor:
     """Assesses the cluster's health from polls and emits `HealthChanged`. Used on the session's loop."""
 
     def __init__(self, limits: HealthLimits, emit: Sink, *, checks: bool = False, links: bool = False) -> None:
+        """``checks``: whether polls include health checks. ``links``: whether metrics list a node's connected peers."""
         self.tracker = HealthTracker(limits, checks=checks, links=links)
         self._first_poll_at = inf
         self.current: ClusterHealth | None = None
-        """The latest health; None until every endpoint has been polled and the first checks are conclusive or 1 s
-        old."""
+        """The latest health; None until all endpoints were polled and the first checks are conclusive or 1 s old."""
         self._emit = emit
 
     def on_poll(self, poll: Poll, view: ClusterView, *, view_changed: bool, under_load: bool) -> None:
@@ -34,13 +34,8 @@ class HealthMonitor:
             due = all(node.state is not NodeState.UNKNOWN for node in view.nodes)
             due = due and (view.at - self._first_poll_at >= INTERVAL_S or self.tracker.assess(view).settled)
         else:
-            every_s = (
-                INCONCLUSIVE_HEALTH_INTERVAL_S
-                if not self.current.settled
-                else UNDER_LOAD_EVERY_S
-                if under_load
-                else INTERVAL_S
-            )
+            usual_s = UNDER_LOAD_EVERY_S if under_load else INTERVAL_S
+            every_s = usual_s if self.current.settled else INCONCLUSIVE_HEALTH_INTERVAL_S
             due = urgent or view.at - self.current.at >= every_s
         if due:
             self.refresh(view)

@@ -17,14 +17,7 @@ from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.faults.report import graceful_kill_text
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model import SecondSample
-from confman_tui.session.events import (
-    ElectionAdvanced,
-    ElectionMeasured,
-    Level,
-    NoticeGiven,
-    ReturnMeasured,
-    Sink,
-)
+from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, Level, NoticeGiven, ReturnMeasured, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.election_strain import ElectionStrain
 from confman_tui.session.monitors.fault_tracker import FaultTracker
@@ -35,19 +28,13 @@ class IncidentTracker:
     """Receives the monitor's observations and measures the faults, elections and recoveries in them. Used on the
     session's loop, except for the thread-safe ``injector``."""
 
-    def __init__(
-        self,
-        monitor: Monitor,
-        injector: FaultInjector,
-        emit: Sink,
-        clock: Clock,
-    ) -> None:
+    def __init__(self, monitor: Monitor, injector: FaultInjector, emit: Sink, clock: Clock) -> None:
         self._monitor = monitor
         self.injector = injector
         self._emit = emit
         self._clock = clock
         self.availability: ReadAvailability | None = None
-        """How the nodes serve reads in the current run; None outside a run."""
+        """Tracks when each node could serve reads in the current run; None outside a run."""
         facts = monitor.facts
         self._election_meter = ElectionMeter(
             injector.log,
@@ -64,9 +51,8 @@ class IncidentTracker:
         self.elections: list[Election] = []
         self._recovery_timer = RecoveryTimer(monitor.recorder.stream)
         monitor.listener = self
-        monitor.register_listeners.append(self._on_register)
+        monitor.register_listeners.append(self._on_register_operation)
         self.tracker = FaultTracker(monitor, injector, self._recovery_timer, emit)
-        """Injects and undoes faults, and follows their effect."""
         self.recoveries: list[NodeRecovery] = []
 
     @property
@@ -83,7 +69,7 @@ class IncidentTracker:
         if self.availability is not None:
             self.availability.record_poll(poll)
 
-    def _on_register(self, operation: Operation) -> None:
+    def _on_register_operation(self, operation: Operation) -> None:
         self._recovery_timer.on_operation(operation)
         if self.availability is not None and operation.kind is Kind.REGISTER_READ:
             self.availability.record_read(operation)
@@ -94,6 +80,7 @@ class IncidentTracker:
         self._election_meter.on_view(view)
 
     def on_fact(self, fact: Fact) -> None:
+        """Pass a single observed change of the cluster, such as a lost leader, to the election measurement."""
         self._report_elections(self._election_meter.on_fact(fact))
         if (election := self._election_meter.unfinished()) is not None:
             self._recovery_timer.on_election(election, over=False)
@@ -103,8 +90,8 @@ class IncidentTracker:
         self._report_elections(self._election_meter.tick(drained.at))
         if self.stalls.idle and not self._monitor.recording_writes:
             self._report_stalls(final=True)
-        self._report_elections(self._overload_explainer.pop_newly_explained(drained.at), explained=True)
-        self._report_elections(self._stalled_write_counter.updated_elections(drained.at), freed=True)
+        self._report_elections(self._overload_explainer.pop_newly_explained(drained.at), overload_added=True)
+        self._report_elections(self._stalled_write_counter.updated_elections(drained.at), stalled_writes_added=True)
         for recovery in self._recovery_timer.tick(drained.at):
             self._report_recovery(recovery)
 
@@ -135,9 +122,11 @@ class IncidentTracker:
     def current_election(self) -> Election | None:
         return self._election_meter.unfinished()
 
-    def _report_elections(self, elections: Sequence[Election], *, explained: bool = False, freed: bool = False) -> None:
+    def _report_elections(
+        self, elections: Sequence[Election], *, overload_added: bool = False, stalled_writes_added: bool = False
+    ) -> None:
         for measured in elections:
-            known = explained or freed
+            known = overload_added or stalled_writes_added
             election = self._stalled_write_counter.with_stalled_writes(
                 measured if known else self._overload_explainer.with_strain_evidence(measured)
             )
@@ -151,12 +140,12 @@ class IncidentTracker:
             self.elections = [other for other in self.elections if other.origin != election.origin]
             self.elections.append(election)
             self._recovery_timer.on_election(election, over=True)
-            self._emit(ElectionMeasured(election, explained, freed))
+            self._emit(ElectionMeasured(election, overload_added, stalled_writes_added))
 
-    def recovery_after(self, ended: Fault) -> NodeRecovery | None:
-        """Return what is known of the recovery after ``ended``, an action that undid a fault; None if it undid none."""
-        other = next((other for other in self.recoveries if (other.node, other.at) == (ended.node, ended.at)), None)
-        return other or self._recovery_timer.so_far(ended)
+    def recovery_after(self, undo: Fault) -> NodeRecovery | None:
+        """Return the node's recovery measured so far since ``undo``; None if that action undid no fault."""
+        other = next((other for other in self.recoveries if (other.node, other.at) == (undo.node, undo.at)), None)
+        return other or self._recovery_timer.so_far(undo)
 
     def _report_recovery(self, recovery: NodeRecovery) -> None:
         self._monitor.observer.end_recovery_tracking(recovery.node)

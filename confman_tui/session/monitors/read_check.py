@@ -25,7 +25,7 @@ from confman_tui.settings.scenarios import DRILL_NAME
 READ_COUNT_SLOTS_PER_SECOND = 20
 EMIT_INTERVAL_S = 0.5
 STALE_PERIOD_GAP_S = 5.0
-"""After this long without a stale read, the next one begins a new period."""
+"""A stale read after this many seconds without any is reported as the start of a new period of stale reads."""
 
 
 def register_pace(settings: Settings) -> RegisterPace:
@@ -66,7 +66,7 @@ class ReadCheck:
         if not self._running:
             return False
         await self._monitor.observer.stop_registers()
-        self._emit_now()
+        self._emit_read_counts()
         self._running = False
         return True
 
@@ -97,20 +97,20 @@ class ReadCheck:
             stale = self._registers[read.key].check_read(read, self._faults())
             self._read_counts_by_time_slot[slot]["stale" if stale is not None else "fresh"] += 1
         if stale is not None:
-            self._note_stale(stale)
+            self._record_stale_read(stale)
         if self._emit_timer is None:
-            self._emit_timer = asyncio.get_running_loop().call_later(EMIT_INTERVAL_S, self._emit_now)
+            self._emit_timer = asyncio.get_running_loop().call_later(EMIT_INTERVAL_S, self._emit_read_counts)
 
-    def _note_stale(self, stale: StaleRead) -> None:
+    def _record_stale_read(self, stale: StaleRead) -> None:
         if stale.at - self._last_stale_read_at > STALE_PERIOD_GAP_S and self._first_stale_read is None:
             self._first_stale_read = stale
         self._last_stale_read_at = max(self._last_stale_read_at, stale.at)
         if ReadGuarantee.FRESH in stale.broke and (
-            self._stalest_read is None or _age(stale) > _age(self._stalest_read)
+            self._stalest_read is None or _age_s(stale) > _age_s(self._stalest_read)
         ):
             self._stalest_read = stale
 
-    def _emit_now(self) -> None:
+    def _emit_read_counts(self) -> None:
         if self._emit_timer is not None:
             self._emit_timer.cancel()
             self._emit_timer = None
@@ -126,5 +126,5 @@ class ReadCheck:
         self._emit(event)
 
 
-def _age(stale: StaleRead) -> float:
+def _age_s(stale: StaleRead) -> float:
     return stale.age_s or 0.0

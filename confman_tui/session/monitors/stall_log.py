@@ -13,14 +13,15 @@ from confman_tui.load.run_model import SecondSample
 _HISTORY_SECONDS = 3600
 
 
-class _Second(NamedTuple):
+class _StallsInSecond(NamedTuple):
+    """One second's stalls: the longest stall's duration, and a bit mask of the stalled users."""
+
     start: float
     end: float
     longest_s: float
-    hit: int
-    """A bit mask of the stalled users."""
+    user_mask: int
     settled: bool
-    """Whether no stall goes on past its end."""
+    """Whether no stall continues past the end of this second."""
 
 
 class StallLog:
@@ -28,7 +29,7 @@ class StallLog:
     a write waiting for 7 s after an election of 1 s."""
 
     def __init__(self) -> None:
-        self._seconds = deque[_Second](maxlen=_HISTORY_SECONDS)
+        self._seconds = deque[_StallsInSecond](maxlen=_HISTORY_SECONDS)
         self._bit_index_by_user: dict[int, int] = {}
         self.idle = True
         """Whether no load is running, so that no samples arrive."""
@@ -36,11 +37,11 @@ class StallLog:
     def add(self, sample: SecondSample) -> None:
         """Add the next second's sample, which must still contain its list of stalled users."""
         self.idle = False
-        hit = sum(
+        mask = sum(
             1 << self._bit_index_by_user.setdefault(user, len(self._bit_index_by_user)) for user in set(sample.stalled)
         )
         settled = sample.users > 0 and not sample.still_stalled  # without users, no worker reported in time
-        self._seconds.append(_Second(sample.start, sample.end, sample.client_stall_s or 0.0, hit, settled))
+        self._seconds.append(_StallsInSecond(sample.start, sample.end, sample.client_stall_s or 0.0, mask, settled))
 
     def load_ended(self) -> None:
         self.idle = True
@@ -53,13 +54,17 @@ class StallLog:
 
     def between(self, start: float, end: float) -> ClientStall | None:
         """Return the stall that overlaps this period, including its known part after ``end``; None without load."""
-        longest_s, hit, settled = None, 0, True
+        longest_s, user_mask, settled = None, 0, True
         for second in self._seconds:
             if second.start >= end and settled:
                 break
             if second.end > start:
-                longest_s, hit, settled = max(longest_s or 0.0, second.longest_s), hit | second.hit, second.settled
-        return None if longest_s is None else ClientStall(round(longest_s, 6), hit.bit_count())
+                longest_s, user_mask, settled = (
+                    max(longest_s or 0.0, second.longest_s),
+                    user_mask | second.user_mask,
+                    second.settled,
+                )
+        return None if longest_s is None else ClientStall(round(longest_s, 6), user_mask.bit_count())
 
     def with_client_stall(self, election: Election, *, final: bool = False) -> Election:
         """Return the election with its client stall added, if the stall is over. With ``final``, the part known so far

@@ -82,10 +82,10 @@ class StreamMonitor:
         try:
             if self.leases:  # those of a program that was killed, before their registration is overwritten
                 await revoke_registered(self._client, LeaderRequests(self._leader, stop), self._plan.namespaces[0])
-            self._spawn()
+            self._spawn_process()
             await unless_stopped(self._ready.wait(), stop, 0.0)
             if self._ended.is_set():
-                raise ClusterError(f"{self._plan.scenario}: {self.name} could not be started: {self._why_ended()}")
+                raise ClusterError(f"{self._plan.scenario}: {self.name} could not be started: {self._exit_reason()}")
             started = not stop.is_set()
         except StoppedError:
             pass
@@ -103,9 +103,9 @@ class StreamMonitor:
         """Wait for the last events and renewals, then remove the leases and the watched key."""
         if self._process_and_pipe is None:
             return
-        self._record([])
+        self._record_operations([])
         if self._ended.is_set():
-            self._notice(Level.ERROR, f"the process of the {self.name} ended early: {self._why_ended()}")
+            self._emit_notice(Level.ERROR, f"the process of the {self.name} ended early: {self._exit_reason()}")
         self._process_and_pipe[1].send(Finish())
         with suppress(StoppedError, TimeoutError):
             async with asyncio.timeout(max(wait_s, _MIN_FINISH_TIMEOUT_S) + self.leases / MAX_RENEWALS_PER_S):
@@ -118,7 +118,7 @@ class StreamMonitor:
             child[1].close()
             child[0].end(0.0)
 
-    def _spawn(self) -> None:
+    def _spawn_process(self) -> None:
         plan, now = self._plan, self._clock()
         raise_open_file_limit(self.watchers, 2)
         try:
@@ -128,7 +128,7 @@ class StreamMonitor:
         assert process.stdin is not None
         assert process.stdout is not None
         ends = (process.stdout.fileno(), process.stdin.fileno())
-        pipe = MessagePipe(asyncio.get_running_loop(), *ends, StreamReport, self._on_report, self._on_end)
+        pipe = MessagePipe(asyncio.get_running_loop(), *ends, StreamReport, self._on_report, self._on_process_exit)
         self._process_and_pipe, self._members = (process, pipe), self._ready_members()
         target = (self._members, plan.api_key, plan.access, plan.tls, plan.namespaces[0], self._watched_key)
         pipe.send(StreamOptions(*target, self.watchers, self.leases, self._ttl_s, self._clock() - time.monotonic()))
@@ -150,7 +150,7 @@ class StreamMonitor:
                 await requests.run_on_leader(lambda node: client.delete_entry(node, namespace, self._watched_key))
         except (ClusterError, StoppedError):
             if self.leases:
-                self._notice(Level.INFO, "not all leases are revoked yet: they go with the cleanup, or expire")
+                self._emit_notice(Level.INFO, "not all leases are revoked yet: they go with the cleanup, or expire")
 
     def _leader(self) -> str | None:
         return self._monitor.view.write_endpoint
@@ -160,7 +160,7 @@ class StreamMonitor:
         return view.ready or self._members or tuple(self._monitor.nodes)
 
     def _on_report(self, report: StreamReport) -> None:
-        self._record(report.operations)
+        self._record_operations(report.operations)
         self._error = report.error or self._error
         if report.ready:
             self._ready.set()
@@ -170,7 +170,7 @@ class StreamMonitor:
             self._members = members
             self._process_and_pipe[1].send(UseMembers(members))
 
-    def _record(self, operations: list[Operation]) -> None:
+    def _record_operations(self, operations: list[Operation]) -> None:
         self._unrecorded_operations += operations
         if self._monitor.recording_writes:
             for operation in self._unrecorded_operations:
@@ -180,17 +180,17 @@ class StreamMonitor:
     def _report_sample(self, sample: StreamSample) -> None:
         self._emit(StreamsSampled(sample))
         if sample.revoked > self._last_sample.revoked:
-            self._notice(Level.ERROR, f"leases revoked despite an acknowledged renewal: {sample.revoked:,} so far")
+            self._emit_notice(Level.ERROR, f"leases revoked despite an acknowledged renewal: {sample.revoked:,} so far")
         if sample.expired > self._last_sample.expired:
-            self._notice(Level.WARNING, f"leases expired: {sample.expired:,} so far")
+            self._emit_notice(Level.WARNING, f"leases expired: {sample.expired:,} so far")
         self._last_sample = sample
 
-    def _on_end(self) -> None:
+    def _on_process_exit(self) -> None:
         self._ended.set()
         self._ready.set()
 
-    def _why_ended(self) -> str:
+    def _exit_reason(self) -> str:
         return self._error or (self._process_and_pipe[0].exit_text() if self._process_and_pipe else "")
 
-    def _notice(self, level: Level, text: str) -> None:
+    def _emit_notice(self, level: Level, text: str) -> None:
         self._emit(NoticeGiven(level, text, self._clock()))

@@ -20,13 +20,7 @@ class ThresholdWatch:
     """Checks the thresholds of one run, if it has any. Used on the session's loop."""
 
     def __init__(
-        self,
-        thresholds: Sequence[Threshold],
-        scenario: str,
-        engine: Engine,
-        monitor: Monitor,
-        emit: Sink,
-        clock: Clock,
+        self, thresholds: Sequence[Threshold], scenario: str, engine: Engine, monitor: Monitor, emit: Sink, clock: Clock
     ) -> None:
         self.aborted = ""
         """The text of the failed threshold that ended the run; empty if none did."""
@@ -41,7 +35,7 @@ class ThresholdWatch:
 
     def begin(self) -> None:
         if self._live_thresholds is not None:
-            self._report(self._live_thresholds, ())
+            self._emit_state(self._live_thresholds, ())
 
     def check_second(self, sample: SecondSample, elections: Sequence[Election], *, running: bool) -> None:
         """Check one second's sample. ``running``: whether the run can still be aborted."""
@@ -54,7 +48,7 @@ class ThresholdWatch:
             sample, self._write_downtimes_s(self._warmup_ended_at, sample.end, sample.end), elections
         )
         if broken or live.current != self._last_reported_results:
-            self._report(live, broken)
+            self._emit_state(live, broken)
         if running and (ends := live.abort()) is not None:
             self.aborted = threshold_failure_text(ends)
             self._emit(PhaseChanged(Phase.STOPPING, self._clock(), self.aborted))
@@ -66,6 +60,6 @@ class ThresholdWatch:
     def _write_downtimes_s(self, began: float, ended: float, now: float) -> list[float]:
         return downtime_durations(self._monitor.windows, self._monitor.open_window, began, ended, now)
 
-    def _report(self, live: LiveThresholds, broken: tuple[ThresholdResult, ...]) -> None:
-        self._last_reported_results = live.current
-        self._emit(ThresholdsChanged(self._scenario, self._clock(), self._last_reported_results, broken))
+    def _emit_state(self, thresholds: LiveThresholds, newly_failed: tuple[ThresholdResult, ...]) -> None:
+        self._last_reported_results = thresholds.current
+        self._emit(ThresholdsChanged(self._scenario, self._clock(), self._last_reported_results, newly_failed))

@@ -29,17 +29,16 @@ from confman_tui.session.session import Session
 from confman_tui.settings.volume import UnconfirmedVolumeError, Volume
 
 BY_USER = "you"
-"""`Fault.by` of a fault that the user caused with a key press."""
+"""The value of `Fault.by` (who caused the fault) for faults injected with a key press."""
 
 
 @dataclass(frozen=True, slots=True)
 class Activity:
-    """Work that a command starts in the session."""
+    """A long-running task of the session, such as seeding, a run or a drill. ``name`` is shown in messages."""
 
     name: str
     work: Callable[[Session], Coroutine[Any, Any, object]]
     preparing: bool = False
-    """Whether it prepares the data."""
 
 
 def _scenarios_activity(names: tuple[str, ...]) -> Activity:
@@ -47,7 +46,8 @@ def _scenarios_activity(names: tuple[str, ...]) -> Activity:
 
 
 class Activities:
-    """Runs activities, and short commands beside them. Errors become notices; a bug is stored in `crash`."""
+    """Runs one activity at a time, and short commands concurrently. Expected errors are shown as notices; the first
+    unexpected exception is stored in `crash`."""
 
     def __init__(self, session: Session, sink: Sink) -> None:
         self.crash: BaseException | None = None
@@ -67,14 +67,14 @@ class Activities:
     def begin(self, activity: Activity) -> None:
         if self.busy:
             assert self._latest_activity is not None
-            self._notice(f"{self._latest_activity.name} is still in progress: stop it first", Level.WARNING)
+            self._emit_notice(f"{self._latest_activity.name} is still in progress: stop it first", Level.WARNING)
             return
         self._latest_activity = activity
         self._task = asyncio.create_task(activity.work(self._session), name=activity.name)
-        self._task.add_done_callback(self._on_end)
+        self._task.add_done_callback(self._on_activity_done)
 
     def run(self, names: tuple[str, ...]) -> None:
-        """Run scenarios in turn, or queue them (without duplicates) while an activity is in progress."""
+        """Run the named scenarios in turn, or queue them (without duplicates) while an activity is in progress."""
         if not self.busy:
             self.begin(_scenarios_activity(names))
             return
@@ -94,7 +94,7 @@ class Activities:
         self._replacement = activity
         self._session.stop()
 
-    def _on_end(self, task: asyncio.Task[object]) -> None:
+    def _on_activity_done(self, task: asyncio.Task[object]) -> None:
         error = None if task.cancelled() else task.exception()
         instead, self._replacement = self._replacement, None
         if instead is not None and not self._session.interrupted and not self._session.is_open:
@@ -106,7 +106,7 @@ class Activities:
             return
         if task.cancelled() or error is not None:
             assert self._latest_activity is not None
-            self._drop_queued(
+            self._drop_queued_scenarios(
                 "the data is not seeded" if self._latest_activity.preparing else f"{self._latest_activity.name} failed"
             )
         else:
@@ -114,28 +114,28 @@ class Activities:
             self.begin(_scenarios_activity(waiting))
 
     def stop(self) -> None:
-        """Stop the current activity and drop the queued scenarios. If they wait for seeding, that goes on."""
+        """Stop the current activity and drop the queued scenarios. Seeding goes on if scenarios were queued for it."""
         if not self.busy:
-            self._notice("there is nothing to stop")
+            self._emit_notice("there is nothing to stop")
             return
         assert self._latest_activity is not None
         if not (self._queued_scenarios and self._latest_activity.preparing):
             self._session.stop()
         if self._queued_scenarios:
-            self._drop_queued("stopped")
+            self._drop_queued_scenarios("stopped")
 
-    def _drop_queued(self, why: str) -> None:
+    def _drop_queued_scenarios(self, why: str) -> None:
         waiting, self._queued_scenarios = self._queued_scenarios, ()
         self._sink(DeferredRunDropped(waiting, now(), why))
 
     def confirm_seeding(self, volume: Volume) -> None:
-        """Accept this amount of data to seed, and restart the activity that was refused because of it."""
+        """Accept this amount of data to seed, and restart the activity that needed the confirmation."""
         self._session.confirmed_bytes = volume.size
         if self._latest_activity is not None:
             self.begin(self._latest_activity)
 
     async def end(self, within_s: float) -> None:
-        """End the session's work, and wait up to ``within_s`` seconds for the present activity."""
+        """Interrupt the session, and wait up to ``within_s`` seconds for the current activity before cancelling it."""
         self._queued_scenarios, self._replacement = (), None
         self._session.interrupt()
         if self._task is not None:
@@ -144,13 +144,13 @@ class Activities:
 
     # -- short commands
 
-    def do_at_once(self, work: Callable[[Session], object]) -> None:
+    def do_at_once(self, command: Callable[[Session], object]) -> None:
         try:
-            work(self._session)
+            command(self._session)
         except (FaultRefusedError, ConfmanTuiError) as error:
-            self._notice(str(error), Level.WARNING)
+            self._emit_notice(str(error), Level.WARNING)
         except Exception as error:
-            self._report_defect(error)
+            self._report_crash(error)
 
     def cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool, peer: str = "") -> None:
         """Inject a fault in a separate task, since fast polling has to start first."""
@@ -164,7 +164,7 @@ class Activities:
             await tracker.prepare(kind, node, [node], by=BY_USER)
             tracker.cause(kind, node, BY_USER, keep_quorum=keep_quorum, peer=peer)
         except (FaultRefusedError, ConfmanTuiError) as error:
-            self._notice(str(error), Level.WARNING)
+            self._emit_notice(str(error), Level.WARNING)
 
     # -- what went wrong
 
@@ -184,14 +184,14 @@ class Activities:
                 and not self._latest_activity.preparing
                 and error.exit_code != EXIT_USAGE
             )
-            self._notice(str(error), Level.ERROR, error.exit_code if missed else 0)
+            self._emit_notice(str(error), Level.ERROR, error.exit_code if missed else 0)
         else:
-            self._report_defect(error)
+            self._report_crash(error)
         session.report_idle()
 
-    def _report_defect(self, error: BaseException) -> None:
+    def _report_crash(self, error: BaseException) -> None:
         self.crash = self.crash or error
-        self._notice(exit_reason_of(error).text, Level.ERROR)
+        self._emit_notice(exit_reason_of(error).text, Level.ERROR)
 
-    def _notice(self, text: str, level: Level = Level.INFO, exit_code: int = 0) -> None:
+    def _emit_notice(self, text: str, level: Level = Level.INFO, exit_code: int = 0) -> None:
         self._sink(NoticeGiven(level, text, now(), exit_code))

@@ -26,7 +26,7 @@ class _LogOnlyRecorder:
         self._recorder = recorder
 
     def started(self, at: float) -> None:
-        """Do nothing, so that canary writes don't change the timing of the monitor's own probe writes."""
+        """Ignore the start of a canary write, so that it doesn't change the timing of the monitor's probe writes."""
 
     def ended(self, operation: Operation, /) -> None:
         self._recorder.log_only(operation)

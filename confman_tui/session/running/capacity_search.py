@@ -36,23 +36,24 @@ from confman_tui.workloads.data.space import stored_bytes
 
 MAX_TRIALS, MAX_ELECTIONS = 40, 3
 MAX_FREE_QUOTA_SHARE = 0.5
-"""Of the space that is free at the start, the search uses at most this share."""
+"""The max share of the storage quota free at the start that the search may use."""
 MIN_WARMUP_S = 1.0
 """The shortest warm-up of a trial, during which connections are opened."""
 MIN_SUSTAINABLE_LATENCY_S = 0.25
-"""A trial gets enough users to keep up its rate at this latency, or at four times the latency threshold if higher."""
+"""A trial gets enough users to sustain its rate at this latency, or at 4 times the latency threshold if higher."""
 DRAIN_REQUESTS, DRAIN_INTERVAL_S = 3, 0.05
 
 
 async def run_capacity(
     session: Session, name: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None
 ) -> None:
-    """Search ``--repeat`` times for the highest rate that meets the thresholds; ``max_rate`` replaces ``--max-rate``.
-    Raises UsageError if no trial is possible, ClusterError without a leader (finished trials are saved)."""
+    """Search ``--repeat`` times for the highest rate that meets the thresholds, with trials of ``step_s`` seconds.
+    ``max_rate`` replaces ``--max-rate``. Raises UsageError if no trial is possible, and ClusterError without a leader
+    (finished trials are saved)."""
     refuse_writes(session.settings.read_only, (name,))
     scenario = session.settings.scenario(name)
     configured = configured_thresholds(replace(session.settings, thresholds=tuple(thresholds)))
-    search = _Search(session, scenario, Objective.of(configured, scenario, step_s), step_s, max_rate)
+    search = _CapacitySearch(session, scenario, Objective.of(configured, scenario, step_s), step_s, max_rate)
     session.begin_activity()
     await search.prepare()
     for number in range(1, session.settings.repeat + 1):
@@ -63,7 +64,7 @@ async def run_capacity(
     session.report_idle()
 
 
-class _Search:
+class _CapacitySearch:
     def __init__(
         self, session: Session, scenario: Scenario, objective: Objective, step_s: float, max_rate: float | None
     ) -> None:
@@ -89,8 +90,8 @@ class _Search:
             )
             self._idle_latency_s = median(await self._measure_single_latencies())
 
-    async def run(self, number: int) -> bool:
-        """Run one whole search; returns whether another may follow."""
+    async def run(self, repeat_number: int) -> bool:
+        """Run one whole search, and return whether another repeat may follow."""
         session, scenario = self._session, self._scenario
         unit = {0.0: "reads/s", 1.0: "writes/s"}.get(scenario.write_share, "requests/s")
         found = Capacity(self._objective.text, unit)
@@ -98,7 +99,7 @@ class _Search:
         series = RunSeries(SeriesKind.CAPACITY, (scenario.name,), tier, self._step_s, (), (), capacity=found)
         manifest = manifest_fields_of_plan(plan_for(session, scenario, self._trial_step(self._start_rate)), 0)
         manifest |= {"users": session.settings.users, "rate": None, "entries_before": None, "duration_s": None}
-        manifest |= {"objective": found.objective, "repeat": number, "repeats": session.settings.repeat}
+        manifest |= {"objective": found.objective, "repeat": repeat_number, "repeats": session.settings.repeat}
         with SeriesSaver(session, series, manifest) as saver:
             cut_short = "the search was stopped"
             try:
@@ -127,7 +128,7 @@ class _Search:
             if rate is None:
                 return why
             session.emit(SeriesStepEnded(replace(series, capacity=replace(found, next_rate=rate))))
-            if not await self._drain():
+            if not await self._wait_until_drained():
                 return f"the cluster did not drain within {session.settings.wait_s:g} s"
             term = session.cluster.monitor.view.term
             result = await run_scenario(session, self._scenario, self._trial_step(rate, len(found.trials) + 1))
@@ -146,18 +147,18 @@ class _Search:
             if why := _reason_to_end_search(result, found):
                 return why
 
-    async def _next_rate(self, found: Capacity) -> tuple[int | None, str]:
-        """Return the next rate, or None and the limit that prevents a higher rate."""
+    async def _next_rate(self, capacity: Capacity) -> tuple[int | None, str]:
+        """Return (next rate in requests/s, ""), or (None, why the search ends early; "" if it is complete)."""
         affordable = await self._max_rate_within_quota()
         # a new rate needs room for its confirmation, and must be worth the space
-        ceiling = affordable / 2 if affordable / 2 > (found.rps or 0) * RESOLUTION else 0
-        wanted = next_rate(found, self._start_rate, self._max_rate)
-        rate = next_rate(found, self._start_rate, int(min(self._max_rate, ceiling)))
+        ceiling = affordable / 2 if affordable / 2 > (capacity.rps or 0) * RESOLUTION else 0
+        wanted = next_rate(capacity, self._start_rate, self._max_rate)
+        rate = next_rate(capacity, self._start_rate, int(min(self._max_rate, ceiling)))
         if wanted is None:
-            return None, "--max-rate allows no more" if found.failing is None else ""
+            return None, "--max-rate allows no more" if capacity.failing is None else ""
         if rate is None or rate > affordable:
             return None, "more trials would use over half of the free quota"
-        if len(found.trials) >= MAX_TRIALS:
+        if len(capacity.trials) >= MAX_TRIALS:
             return None, f"results still varied after {MAX_TRIALS} trials: try a longer --step"
         return rate, ""
 
@@ -188,7 +189,7 @@ class _Search:
         self._session.phase(Phase.CLEANING, "back to the seeded state")
         await self._session.cluster.dataset.reset()
 
-    async def _drain(self) -> bool:
+    async def _wait_until_drained(self) -> bool:
         """Wait until single requests are fast again; False if they are not within ``--wait``. Raises StoppedError."""
         session = self._session
         await session.cluster.wait_for_leader()
@@ -224,11 +225,11 @@ class _Search:
         return latencies
 
 
-def _reason_to_end_search(result: ScenarioResult, found: Capacity) -> str:
+def _reason_to_end_search(result: ScenarioResult, capacity: Capacity) -> str:
     for reason in verdict_of(result).reasons:
         if reason.code in (EXIT_LOST, EXIT_WORKERS):
             return reason.text
-    if sum(one.outcome is TrialOutcome.ELECTION for one in found.trials) >= MAX_ELECTIONS:
+    if sum(one.outcome is TrialOutcome.ELECTION for one in capacity.trials) >= MAX_ELECTIONS:
         return f"the search ended after {MAX_ELECTIONS} elections"
     if result.outcome.stopped_early:
         return "" if result.aborted else result.note

@@ -1,4 +1,4 @@
-"""Changes requested by the user: settings of the next runs, the present run's rate, the tier, data of earlier runs."""
+"""Applies changes requested by the user to settings, the current run's rate, the tier (data set size) and the data."""
 
 from __future__ import annotations
 
@@ -13,7 +13,8 @@ from confman_tui.settings.scenarios import Reads, Routing
 def override(
     session: Session, users: int | None, duration_s: float | None, payload_bytes: int | None, rate: float | None = None
 ) -> None:
-    """Override settings for the next runs. None: the scenario's default (payload: unchanged; rate: closed loop)."""
+    """Override settings for the next runs. None means the scenario's default for ``users`` and ``duration_s``, no
+    change for ``payload_bytes``, and no rate override for ``rate``."""
     payload = payload_bytes if payload_bytes is not None else session.settings.payload_bytes
     _change_settings(session, users=users, duration_s=duration_s, payload_bytes=payload, rate=rate)
 
@@ -40,7 +41,7 @@ def vary(
 
 
 def set_routing(session: Session, routing: str | None, keepalive_s: float) -> None:
-    """Set how the next runs spread requests over the nodes, unless ``--reads`` or ``--writes`` contradicts it."""
+    """Set how the next runs spread requests over the nodes, unless that conflicts with ``--reads`` or ``--writes``."""
     if routing not in (None, Routing.HEALTHY) and {session.settings.reads, session.settings.writes} - {Reads.ALL, None}:
         session.notice(f"routing {routing} uses all nodes: start without --reads and --writes", Level.WARNING)
     else:
@@ -54,12 +55,12 @@ def _change_settings(session: Session, **changes: Any) -> None:
         session.announce_configuration()
 
 
-def set_drill_options(session: Session, kind: str, rounds: int) -> None:
-    session.settings = replace(session.settings, fault=str(kind), rounds=rounds)
+def set_drill_options(session: Session, fault_kind: str, rounds: int) -> None:
+    session.settings = replace(session.settings, fault=str(fault_kind), rounds=rounds)
 
 
-def set_sweep_sizes(session: Session, sizes: tuple[int, ...]) -> None:
-    session.settings = replace(session.settings, entries=sizes)
+def set_sweep_sizes(session: Session, key_counts: tuple[int, ...]) -> None:
+    session.settings = replace(session.settings, entries=key_counts)
 
 
 def change_rate(session: Session, factor: float) -> None:

@@ -33,7 +33,7 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
     assert outcome is not None
     if run.plan.workload.locustfile and outcome.writes_ok + outcome.writes_failed:
         cluster.dataset.maybe_overwritten = True
-    members = _member_problems(cluster, run, outcome.started, disturbed=bool(run.faults.cycles))
+    members = _member_problems(cluster, run, outcome.started, had_faults=bool(run.faults.cycles))
     has_registers = await cluster.read_check.stop()
     if run.streams.name:
         session.phase(Phase.VERIFYING, run.streams.name)
@@ -85,22 +85,22 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
 
 
 def _member_problems(
-    cluster: ClusterConnection, run: ScenarioRun, began: float, *, disturbed: bool = False
+    cluster: ClusterConnection, run: ScenarioRun, load_started_at: float, *, had_faults: bool = False
 ) -> list[tuple[str, str]]:
-    """Return the members' current problems, except those caused by faults that this program injected."""
+    """Return (short reason, message) for each current problem of a member, except problems from injected faults."""
     view, unrecovered = cluster.monitor.view, cluster.incidents.tracker.log.unrecovered()
     faulted = {node for cycle in (*unrecovered, *run.faults.cycles) if not cycle.problem for node in cycle.fault.nodes}
     health = cluster.monitor.health.tracker.assess(view)
-    return list(member_problems(health, view, began, faulted, disturbed=disturbed or bool(unrecovered)))
+    return list(member_problems(health, view, load_started_at, faulted, disturbed=had_faults or bool(unrecovered)))
 
 
 def _cluster_findings(
-    run: ScenarioRun, started: float, ended: float, members: list[tuple[str, str]]
+    run: ScenarioRun, started: float, ended: float, member_problem_texts: list[tuple[str, str]]
 ) -> list[Finding | None]:
     """Return the findings that come from monitoring the cluster rather than from the operations."""
     open_outages = [one.seconds for one in run.timeline.outages(started, ended) if one.lasting]
     return [
         run.faults.finding(run.timeline.elections),
         alarms_finding(run.timeline.watched.health),
-        end_state_finding(run.faults.other_nodes_down(), max(open_outages, default=0.0), members),
+        end_state_finding(run.faults.other_nodes_down(), max(open_outages, default=0.0), member_problem_texts),
     ]

@@ -59,8 +59,8 @@ async def run_drill(session: Session) -> DrillEnded | None:
             f"a drill measures write downtime, but {load.name} only reads; give it an operation that writes"
         )
     session.begin_activity()
-    plan = await _plan(session)
-    run = await _prepare(session)
+    plan = await _plan_drill(session)
+    run = await _prepare_load(session)
     ended: DrillEnded | None = None
     if run is not None and await run.streams.start(session.stop_requested):
         rounds = f"{plan.rounds} round{'s' if plan.rounds != 1 else ''} of {plan.kind}"
@@ -77,8 +77,8 @@ async def run_drill(session: Session) -> DrillEnded | None:
     return ended
 
 
-async def _prepare(session: Session) -> ScenarioRun | None:
-    """Seed the data and prepare the load; None after a stop."""
+async def _prepare_load(session: Session) -> ScenarioRun | None:
+    """Seed the data and prepare the load's run; return None if the user stopped the drill."""
     if session.stopping():
         return None
     await preflight(session, [plan_for(session, session.settings.drill_scenario)], fault=session.settings.fault)
@@ -92,8 +92,8 @@ async def _prepare(session: Session) -> ScenarioRun | None:
     return None if session.stopping() else run
 
 
-async def _plan(session: Session) -> DrillPlan:
-    """Plan the drill, and refuse an impossible or unsafe one before the first write. Raises as `run_drill` does."""
+async def _plan_drill(session: Session) -> DrillPlan:
+    """Plan the drill before the first write. Raises UsageError or ClusterError if it is impossible or unsafe."""
     settings, monitor, injector = session.settings, session.cluster.monitor, session.cluster.incidents.injector
     plan = DrillPlan(settings.rounds, fault_kind_of_drill(settings.fault), settings.max_unavailable_s)
     if why := injector.means.why_drill_unsupported(settings.fault):
@@ -178,8 +178,8 @@ class LoadedCluster:
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
 
-    def recovery_after(self, ended: Fault) -> NodeRecovery | None:
-        return self._incidents.recovery_after(ended)
+    def recovery_after(self, undo: Fault) -> NodeRecovery | None:
+        return self._incidents.recovery_after(undo)
 
     async def stall_since(self, began: float, *, wait: bool) -> ClientStall | None:
         stalls, ended = self._incidents.stalls, self.now()
@@ -192,6 +192,8 @@ class LoadedCluster:
         self._session.emit(DrillRoundEnded(round_))
 
     async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
+        """Stop the load and save its result. Return (write verification, finding of the fault check). ``skipped`` has a
+        message for each round whose fault could not be injected."""
         session, run = self._session, self._run
         await self.end_load()
         self._monitor.observer.scrape_all()
@@ -215,25 +217,26 @@ async def _drill_under_load(cluster: LoadedCluster, plan: DrillPlan, stop: async
             await cluster.end_load()
 
 
-def with_load_verdict(ended: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
+def with_load_verdict(drill_result: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
+    """Return the drill's result extended by the metrics, findings and verdict of the load that ran during it."""
     if load is None:
-        return ended
+        return drill_result
     found = drill_load_reasons(load)
-    parts = [ended.verdict]
+    parts = [drill_result.verdict]
     parts += [f"{one.check}: {one.summary}" for one in load.findings if one.check == READS]
     parts += [one.text for one in verdict_of(load).reasons if one.code == EXIT_WORKERS or one.word == GENERATOR_BOUND]
     parts += [counts] if (counts := threshold_count_text(load.thresholds)) else []
     return replace(
-        ended,
+        drill_result,
         requests=load.outcome.requests,
         failures=load.outcome.failures,
         thresholds=load.thresholds,
         client_stall_s=load.outcome.client_stall_s,
         protocol=load.protocol,
         stalled_users=load.outcome.stalled_users,
-        findings=(*ended.findings, *load.findings),
+        findings=(*drill_result.findings, *load.findings),
         reads_verdict=load.reads_verdict,
         availability=load.availability,
         verdict="; ".join(parts),
-        reasons=verdict_from_reasons([*ended.reasons, *found]).reasons,
+        reasons=verdict_from_reasons([*drill_result.reasons, *found]).reasons,
     )

@@ -46,7 +46,7 @@ _GRAPH_BEFORE_FAULT_S, _GRAPH_AFTER_RECOVERY_S, _MAX_GRAPH_S = 2.0, 2.0, 30.0
 
 
 class DrillHost(Protocol):
-    """The cluster under the drill's load, or a test's simulation."""
+    """What the rounds need from the cluster under load: implemented by the session, and by a simulation in tests."""
 
     tracker: FaultTracker
 
@@ -66,18 +66,18 @@ class DrillHost(Protocol):
 
     async def sleep(self, seconds: float) -> None: ...
 
-    def recovery_after(self, ended: Fault) -> NodeRecovery | None:
-        """Return what is known of the node's recovery after ``ended``, the action that undid its fault."""
+    def recovery_after(self, undo: Fault) -> NodeRecovery | None:
+        """Return the node's recovery measured so far since ``undo``, the action that undid its fault."""
 
     async def stall_since(self, began: float, *, wait: bool) -> ClientStall | None:
-        """Return how long clients were blocked since ``began``. With ``wait``, first wait until they no longer are, so
-        that no later round counts the same stall."""
+        """Return how long clients were blocked since ``began``. With ``wait``, first wait for the stall to end, so that
+        no later round counts the same stall."""
 
     def round_ended(self, round_: DrillRound) -> None: ...
 
     async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
-        """Stop the load, and return the verification of its writes and the check of its faults. ``skipped`` has a
-        sentence for each round whose fault could not be injected."""
+        """Stop the load, and return (write verification, finding of the fault check). ``skipped`` has a message for
+        each round whose fault could not be injected."""
 
 
 async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
@@ -86,29 +86,29 @@ async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
     if view.leader is None:
         why = why_not_steady(view, host.writes, plan, host.now())
         raise ClusterError(f"no node leads, so there is no leader to {plan.kind}: {why}")
-    drill = _Rounds(host, plan)
-    while len(drill.done) < plan.rounds and not (host.stopping or drill.halted):
-        drill.done.append(replace(await drill.run(len(drill.done) + 1), rolling=bool(plan.members)))
-        host.round_ended(drill.done[-1])
+    drill = _RoundRunner(host, plan)
+    while len(drill.results) < plan.rounds and not (host.stopping or drill.halted):
+        drill.results.append(replace(await drill.run(len(drill.results) + 1), rolling=bool(plan.members)))
+        host.round_ended(drill.results[-1])
     verification, faults = await host.finish(drill.skipped)
     verdict, reasons = drill_verdict(
-        drill.done, verification, plan, drill.lost_node_text, drill.unrecovered, host.stopping, faults
+        drill.results, verification, plan, drill.lost_node_text, drill.unrecovered_rounds, host.stopping, faults
     )
-    limit = downtime_limit_finding(drill.done, plan, drill.unrecovered)
-    return DrillEnded(tuple(drill.done), verification, verdict, tuple(reasons), findings=(limit,) if limit else ())
+    limit = downtime_limit_finding(drill.results, plan, drill.unrecovered_rounds)
+    return DrillEnded(tuple(drill.results), verification, verdict, tuple(reasons), findings=(limit,) if limit else ())
 
 
-class _Rounds:
-    """Runs a drill's rounds one by one, and collects their results."""
+class _RoundRunner:
+    """Runs a drill's rounds one by one and collects their results. ``halted`` is set when no round may follow."""
 
     def __init__(self, host: DrillHost, plan: DrillPlan) -> None:
-        self.done: list[DrillRound] = []
+        self.results: list[DrillRound] = []
         self.skipped: list[str] = []
         """A sentence for each round whose fault could not be injected, with the reason."""
         self.halted = False
         self.lost_node_text: str | None = None
         """A sentence about a node that went down without an injected fault and stayed down; None if there is none."""
-        self.unrecovered = 0
+        self.unrecovered_rounds = 0
         """Number of rounds in which writes did not resume within the limit."""
         self._host = host
         self._log = host.tracker.log
@@ -118,61 +118,61 @@ class _Rounds:
 
     async def run(self, number: int) -> DrillRound:
         try:
-            cycle = await self._inject()
+            cycle = await self._inject_when_steady()
         except FaultRefusedError as error:
             if not (self._host.stopping or self.lost_node_text):
                 self.skipped.append(f"round {number} was skipped: {error}")
             self.halted = self.halted or bool(self._plan.members)
             return DrillRound(number, self._plan.rounds, None, False, str(error), None)
         try:
-            await self._wait(lambda: not cycle.pending, COMMAND_LIMIT_S)
-            resumed = cycle.effect_at is not None and await self._writes_resume(cycle)
+            await self._wait_for(lambda: not cycle.pending, COMMAND_LIMIT_S)
+            resumed = cycle.effect_at is not None and await self._wait_for_writes_to_resume(cycle)
         finally:
             await self._undo(cycle)
         back = await self._wait_for_recovery(cycle)
         harmful = cycle.leaderless_s is not None or (bool(self._plan.members) and not resumed)
         self.halted = harmful or cycle.recovered_at is None
         stall = await self._host.stall_since(cycle.fault.at, wait=not self.halted)
-        result = self._result(number, cycle, resumed, back)
+        result = self._round_result(number, cycle, resumed, back)
         return replace(result, client_stall_s=stall.seconds, stalled_users=stall.users) if stall else result
 
-    async def _inject(self) -> FaultCycle:
+    async def _inject_when_steady(self) -> FaultCycle:
         """Request the round's fault as soon as the cluster is steady; raises FaultRefusedError."""
         host, plan = self._host, self._plan
         began = host.now()
         while not host.stopping:
             if not self._why_not_ready_to_inject():
                 target = "the next member" if plan.members else "the leader"
-                await host.tracker.prepare(plan.kind, target, [self._target()], by=DRILL_NAME)
+                await host.tracker.prepare(plan.kind, target, [self._next_target_node()], by=DRILL_NAME)
             if not (why := self._why_not_ready_to_inject()) and not host.stopping:
                 self.halted = True  # if it is refused in a steady state, it always will be
-                host.tracker.cause(plan.kind, self._target(), DRILL_NAME)
+                host.tracker.cause(plan.kind, self._next_target_node(), DRILL_NAME)
                 return self._log.cycles[-1]
-            self.lost_node_text = self._down_too_long(began)
+            self.lost_node_text = self._node_down_too_long_text(began)
             if self.lost_node_text or host.now() - began >= plan.steady_limit_s:
                 self.halted = self.lost_node_text is not None
                 raise FaultRefusedError(f"no steady state within {host.now() - began:.0f} s: {why}")
             await host.sleep(_CHECK_EVERY_S)
         raise FaultRefusedError("stopped")
 
-    def _target(self) -> str:
+    def _next_target_node(self) -> str:
         leader = self._log.view.leader
         assert leader is not None
-        restarted = {round_.fault.node for round_ in self.done if round_.fault is not None}
+        restarted = {round_.fault.node for round_ in self.results if round_.fault is not None}
         return next((node for node in self._plan.members if node not in restarted and node != leader), leader)
 
     def _why_not_ready_to_inject(self) -> str:
         unsteady = why_not_steady(self._log.view, self._host.writes, self._plan, self._host.now())
-        return unsteady or quorum_risk(self._log, self._plan.kind, self._target())
+        return unsteady or quorum_risk(self._log, self._plan.kind, self._next_target_node())
 
-    def _down_too_long(self, began: float) -> str | None:
+    def _node_down_too_long_text(self, wait_began_at: float) -> str | None:
         for node in nodes_down(self._log.view):
-            down_s = self._host.now() - max(began, node.since or began)
+            down_s = self._host.now() - max(wait_began_at, node.since or wait_began_at)
             if down_s >= self._plan.down_limit_s:
                 return f"{node.node} did not come back: {STATE_TEXT[node.state]} for {down_s:.0f} s"
         return None
 
-    async def _writes_resume(self, cycle: FaultCycle) -> bool:
+    async def _wait_for_writes_to_resume(self, cycle: FaultCycle) -> bool:
         """Wait until the cluster accepts writes without the faulted node. Returns False if it does not, or if a leader
         with impaired links stays the leader."""
         host, plan = self._host, self._plan
@@ -190,19 +190,19 @@ class _Rounds:
             return election_has("first_write_s")
 
         # The leader may be kept, which is not a failure.
-        if plan.kind in PARTIAL and not await self._wait(
+        if plan.kind in PARTIAL and not await self._wait_for(
             lambda: resumed() or host.current_election() is not None, IMPAIRED_LINK_ELECTION_WAIT_S
         ):
             return False
-        if not await self._wait(lambda: resumed() or cycle.leaderless_s is not None, plan.recovery_limit_s):
-            self.unrecovered += (
+        if not await self._wait_for(lambda: resumed() or cycle.leaderless_s is not None, plan.recovery_limit_s):
+            self.unrecovered_rounds += (
                 not host.stopping and (host.writes.last_ack or 0.0) < host.now() - ROLLING_RESTART_DOWN_S
             )
             return False
         if cycle.leaderless_s is not None:
             return False
         if host.election_of(cycle.fault) is not None:
-            await self._wait(lambda: election_has("recover90_s"), plan.throughput_limit_s)
+            await self._wait_for(lambda: election_has("recover90_s"), plan.throughput_limit_s)
         return True
 
     async def _undo(self, cycle: FaultCycle) -> None:
@@ -216,19 +216,21 @@ class _Rounds:
                 self._host.tracker.cause(UNDONE_BY[cycle.fault.kind], cycle.node, DRILL_NAME)
 
     async def _wait_for_recovery(self, cycle: FaultCycle) -> NodeRecovery | None:
-        """Wait until the node has caught up and votes, or is overdue, and then until its impact on clients is
-        measured."""
+        """Wait until the node has caught up and votes (or is overdue), then until the client impact is measured."""
         host, limit_s = self._host, cycle.limits.recovery_s
-        if not await self._wait(lambda: not cycle.open or cycle.ended_at is not None, limit_s) and not host.stopping:
+        if (
+            not await self._wait_for(lambda: not cycle.open or cycle.ended_at is not None, limit_s)
+            and not host.stopping
+        ):
             why = host.tracker.injector.means.why_unsupported(UNDONE_BY[cycle.fault.kind])
             cycle.overdue = f"still down after {limit_s:.0f} s" + (f", and {why}" if why else "")
-        await self._wait(lambda: not cycle.recovering, COMMAND_LIMIT_S + 2 * limit_s)
+        await self._wait_for(lambda: not cycle.recovering, COMMAND_LIMIT_S + 2 * limit_s)
         ended = external_undo(cycle) or cycle.undo
         if ended is None or cycle.problem:
             return None
         if cycle.recovered_at is not None and not cycle.undo_problem:
             left_s = max(RECOVERY_COST_WAIT_S, ended.at + limit_s - host.now()) if cycle.was_voter else 0.0
-            await self._wait(lambda: (back := host.recovery_after(ended)) is not None and back.over, left_s)
+            await self._wait_for(lambda: (back := host.recovery_after(ended)) is not None and back.over, left_s)
             back = host.recovery_after(ended)
             # Without log indexes, only a read shows that the member has caught up.
             unproven = not cycle.missed_index and back is not None and back.caught_up_s is None and not back.over
@@ -237,12 +239,14 @@ class _Rounds:
                 cycle.overdue = f"still without the latest writes after {host.now() - ended.at:.0f} s"
         return host.recovery_after(ended)
 
-    def _result(self, number: int, cycle: FaultCycle, resumed: bool, back: NodeRecovery | None) -> DrillRound:
+    def _round_result(
+        self, number: int, cycle: FaultCycle, writes_resumed: bool, recovery: NodeRecovery | None
+    ) -> DrillRound:
         host, fault = self._host, cycle.observed
         election = host.election_of(cycle.fault) or host.current_election()
         if election is not None and election.fault != cycle.fault:
             election = None
-        reason = self._why_inconclusive(cycle, election, resumed)
+        reason = self._why_inconclusive(cycle, election, writes_resumed)
         origin, until = fault.at, ROLLING_RESTART_DOWN_S
         if election is not None:
             origin, until = election.origin, max(election.first_write_s or 0.0, election.recover90_s or 0.0)
@@ -251,15 +255,15 @@ class _Rounds:
             (round(at - origin, 3), n)
             for at, n in host.writes.history.counts_per_bin(origin - _GRAPH_BEFORE_FAULT_S, end)
         )
-        result = DrillRound(number, self._plan.rounds, fault, not reason, reason, election, graph, back=back)
+        result = DrillRound(number, self._plan.rounds, fault, not reason, reason, election, graph, back=recovery)
         result = replace(result, began=cycle.fault.at, ended=host.now(), was_leader=cycle.was_leader)
         if failed_to_recover(cycle):
             result = replace(result, no_return=no_recovery_text(cycle))
         elif cycle.recovered_at is not None and cycle.caught_up_at is not None and cycle.ended_at is not None:
-            return_s = (back.total_s if back else None) or cycle.caught_up_at - cycle.ended_at
+            return_s = (recovery.total_s if recovery else None) or cycle.caught_up_at - cycle.ended_at
             votes_s = max(return_s, cycle.recovered_at - cycle.ended_at) if cycle.was_voter else None
             result = replace(result, return_s=return_s, votes_s=votes_s)
-        if self._plan.members and resumed:
+        if self._plan.members and writes_resumed:
             # An outage between two rounds counts for the later one, so that the total misses none.
             since = self._downtime_counted_until or cycle.fault.at
             windows = [window for window in host.writes.windows if (window.end or 0.0) > since]
@@ -268,9 +272,9 @@ class _Rounds:
             result = replace(result, downtime=(downtime_s, sum((one.uncertainty_s for one in windows), 0.0)))
         return result
 
-    def _why_inconclusive(self, cycle: FaultCycle, election: Election | None, resumed: bool) -> str:
+    def _why_inconclusive(self, cycle: FaultCycle, election: Election | None, writes_resumed: bool) -> str:
         plan = self._plan
-        if resumed:
+        if writes_resumed:
             if election is None or not is_downtime_too_uncertain(election):
                 return ""
             return f"too few writes to measure: the downtime is known only to ± {election.write_uncertainty_s:.1f} s"
@@ -285,9 +289,9 @@ class _Rounds:
         missing = "election was seen" if election is None and cycle.was_leader else "write was acknowledged"
         return f"no {missing} within {plan.recovery_limit_s:g} s of the fault"
 
-    async def _wait(self, condition: Callable[[], bool], seconds: float) -> bool:
-        """Wait until the condition holds; False if the time is over or the user stops the drill."""
-        until = self._host.now() + seconds
+    async def _wait_for(self, condition: Callable[[], bool], timeout_s: float) -> bool:
+        """Wait for the condition; return False on timeout or if the user stops the drill."""
+        until = self._host.now() + timeout_s
         while not condition():
             if self._host.stopping or self._host.now() >= until:
                 return False

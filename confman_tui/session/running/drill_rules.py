@@ -21,13 +21,13 @@ from confman_tui.session.events import DrillRound
 from confman_tui.settings.scenarios import DRILL_NAME
 
 MIN_WRITES_PER_S = 5.0
-"""A round needs this rate of acknowledged writes to count."""
+"""The minimum rate of acknowledged writes for a steady state, without which no fault is injected."""
 MAX_STEADY_RATE_DEVIATION = 0.4
 """The rate of writes is steady if no second before the fault differs from the mean by more than this share."""
 MAX_UNCERTAINTY_S = 1.0
 """A round is inconclusive if its shortest and longest possible write downtime differ by more than this."""
 MAX_UNCERTAINTY_SHARE = 0.4
-"""A round is also inconclusive if that difference exceeds this share of its write downtime."""
+"""A round is also inconclusive if its downtime uncertainty exceeds this share of its write downtime."""
 ALWAYS_ALLOWED_UNCERTAINTY_S = 0.3
 """Uncertainty up to this is always accepted, because retrying clients pause for this long anyway."""
 WRITES_LAG_S = 0.3
@@ -101,8 +101,8 @@ def drill_verdict(
     stopped: bool = False,
     faults: Finding | None = None,
 ) -> tuple[str, list[ExitReason]]:
-    """Return the verdict as one sentence, and its reasons (none if the drill passed). ``gone`` describes a node that
-    failed by itself and stayed down; ``unrecovered`` counts the rounds in which writes did not resume."""
+    """Return (the verdict as one sentence, its exit reasons). ``gone`` describes a node that failed without an injected
+    fault and stayed down; ``unrecovered`` counts the rounds in which writes did not resume."""
     progress, *parts = drill_metric_texts(rounds)
     limit, unchecked = downtime_limit_finding(rounds, plan, unrecovered), sum(not round_.judged for round_ in rounds)
     reasons = [finding.reason for finding in (faults, limit) if finding is not None and finding.reason is not None]

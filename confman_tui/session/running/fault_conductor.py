@@ -1,8 +1,6 @@
-"""Carries out a fault schedule (``--faults``) during a run, and undoes its faults at the end.
-
-A step starts at its offset from the run's first request, and its duration counts from its observed effect. A step that
-would remove the quorum by accident waits while a node is recovering; if that does not help, the schedule halts.
-"""
+"""Carries out a fault schedule (``--faults``) during a run, and undoes its faults at the end. A step starts at its
+offset from the run's first request, and its duration counts from its observed effect. A step that would remove the
+quorum by accident waits while a node is recovering; if that does not help, the schedule halts."""
 
 from __future__ import annotations
 
@@ -37,13 +35,13 @@ _MISSING_NODE_WAIT_S = 2.0
 
 @dataclass(slots=True)
 class _ActiveFault:
-    """A fault that the schedule has yet to undo."""
+    """A fault that the schedule has yet to undo. ``planned_end_s`` is an offset from the run's start."""
 
     cycle: FaultCycle
     step: FaultStep
     planned_end_s: float
-    at_once: bool = False
-    """Whether to undo it immediately, because of a ``revive`` step or the end of the run."""
+    undo_immediately: bool = False
+    """Set by a ``revive`` step (which undoes faults) and at the end of the run."""
 
     @property
     def undo_at(self) -> float:
@@ -54,7 +52,7 @@ class _ActiveFault:
         if self.cycle.fault.kind not in ENDS_PROCESS:
             # Polls show a pause or a cut link late or never.
             began = min(began, self.cycle.finished_at or inf)
-        return -inf if self.at_once else began + (self.step.for_s or inf)
+        return -inf if self.undo_immediately else began + (self.step.for_s or inf)
 
 
 class FaultConductor:
@@ -68,7 +66,7 @@ class FaultConductor:
         clock: Clock,
         sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
     ) -> None:
-        """``faults`` has the schedule and records what became of its steps."""
+        """``faults`` holds the schedule, and records which steps were carried out or missed."""
         self._tracker = tracker
         self._log = tracker.log
         self._faults = faults
@@ -81,20 +79,20 @@ class FaultConductor:
         self._halted = False
 
     async def conduct(self, began: Callable[[], float | None]) -> None:
-        """Carry out each step at its time; ``began`` returns when the run's first users started, once they have."""
+        """Carry out each step on time. ``began`` returns when the first users started, or None until then."""
         if self._steps and self._steps[0].at_s < FAST_POLLING_LEAD_S:
-            await self._prepare(self._steps[0])
+            await self._prepare_step(self._steps[0])
         while (origin := began()) is None:
             await self._sleep(_CHECK_EVERY_S)
         while self._steps:
             step = self._steps[0]
             await self._wait_until(origin + step.at_s - FAST_POLLING_LEAD_S)
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(max(0.0, min(origin + step.at_s, self._next_undo()) - self._now())):
-                    await self._prepare(step)
+                async with asyncio.timeout(max(0.0, min(origin + step.at_s, self._next_undo_at()) - self._now())):
+                    await self._prepare_step(step)
             await self._wait_until(origin + step.at_s)
             if step.kind is None:
-                self._revive(step)
+                self._run_revive_step(step)
             else:
                 await self._inject(step, step.kind)
             self._steps.popleft()
@@ -107,55 +105,55 @@ class FaultConductor:
         ended_s = ended - (self._faults.began or ended)
         for step in self._steps:
             if step.kind is not None and (completed or self._wait_reason):
-                self._report_missed(step.kind, "", step, step.at_s, self._wait_reason or "the run ended first")
+                self._report_missed_step(step.kind, "", step, step.at_s, self._wait_reason or "the run ended first")
             self._wait_reason = ""
         self._steps.clear()
         for active in self._active:
-            active.at_once, active.planned_end_s = True, min(active.planned_end_s, ended_s)
-        self._undo_due()
+            active.undo_immediately, active.planned_end_s = True, min(active.planned_end_s, ended_s)
+        self._undo_expired_faults()
         while any(active.cycle.needs_undo for active in self._active) and self._now() < ended + COMMAND_LIMIT_S:
             await self._wait_until(self._now() + _CHECK_EVERY_S)
 
-    async def _prepare(self, step: FaultStep) -> None:
+    async def _prepare_step(self, step: FaultStep) -> None:
         if step.kind is not None and not self._halted:
             await self._tracker.prepare(step.kind, step.target, nodes_of_step(self._log, step), by=BY_SCHEDULE)
 
     async def _wait_until(self, at: float) -> None:
-        """Sleep, and undo the faults whose time is up meanwhile."""
-        self._undo_due()
+        """Sleep until the time ``at``, and meanwhile undo the faults that expire."""
+        self._undo_expired_faults()
         while (now := self._now()) < at:
             unknown = any(active.cycle.needs_undo and not active.cycle.can_undo for active in self._active)
             await self._sleep(
-                min(at, self._next_undo(), now + (_CHECK_EVERY_S if unknown else FAST_POLLING_LEAD_S)) - now
+                min(at, self._next_undo_at(), now + (_CHECK_EVERY_S if unknown else FAST_POLLING_LEAD_S)) - now
             )
-            self._undo_due()
+            self._undo_expired_faults()
 
     # -- injecting
 
     async def _inject(self, step: FaultStep, kind: FaultKind) -> None:
         self._halted = self._halted or any(cycle.leaderless_s is not None for cycle in self._faults.cycles)
         if self._halted:
-            self._report_missed(kind, "", step, step.at_s, "the schedule was halted to keep the quorum")
+            self._report_missed_step(kind, "", step, step.at_s, "the schedule was halted to keep the quorum")
             return
         due = self._now()
-        while obstacle := self._why_wait(step, kind, self._now() - due):
+        while obstacle := self._reason_to_delay(step, kind, self._now() - due):
             if not self._wait_reason:
                 self._warn(f"--faults: '{step}' is waiting: {obstacle}")
             self._wait_reason = obstacle
             await self._wait_until(self._now() + _CHECK_EVERY_S)
         self._wait_reason, nodes = "", nodes_of_step(self._log, step)
         if not nodes:
-            self._report_missed(kind, "", step, step.at_s, _missing_target_text(step))
+            self._report_missed_step(kind, "", step, step.at_s, _missing_target_text(step))
         for node in nodes:
             if risk := self._unintended_quorum_risk(step, kind, node):
                 self._halted = True
-                self._report_missed(kind, node, step, step.at_s, risk)
+                self._report_missed_step(kind, node, step, step.at_s, risk)
             elif self._request_fault_or_undo(kind, node, step, step.at_s):
                 self._active.append(
                     _ActiveFault(self._log.cycles[-1], step, inf if step.for_s is None else step.ends_s)
                 )
 
-    def _why_wait(self, step: FaultStep, kind: FaultKind, waited_s: float) -> str:
+    def _reason_to_delay(self, step: FaultStep, kind: FaultKind, waited_s: float) -> str:
         """Return why the step is not possible now but may be soon; empty if waiting is pointless."""
         view, nodes = self._log.view, nodes_of_step(self._log, step)
         overrunning = [
@@ -200,28 +198,28 @@ class FaultConductor:
         try:
             request = self._tracker.cause(kind, node, BY_SCHEDULE, amount, keep_quorum=keep_quorum, peer=peer)
         except FaultRefusedError as error:
-            self._report_missed(kind, node, step, planned_s, str(error))
+            self._report_missed_step(kind, node, step, planned_s, str(error))
             return False
         self._faults.note_planned(request, step, planned_s)
         return True
 
-    def _report_missed(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
+    def _report_missed_step(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
         self._faults.note_missed(self._now(), kind, node, step, planned_s, why)
         self._warn(f"--faults: '{step}' was {'skipped' if kind is step.kind else 'not undone'}: {why}")
 
     # -- undoing
 
-    def _revive(self, step: FaultStep) -> None:
+    def _run_revive_step(self, step: FaultStep) -> None:
         nodes = set(nodes_of_step(self._log, step))
         cycles = [one for one in self._log.awaiting_undo() if step.target == ALL or nodes.intersection(one.fault.nodes)]
         self._active = [active for active in self._active if active.cycle not in cycles]
-        self._active += [_ActiveFault(cycle, step, step.at_s, at_once=True) for cycle in cycles]
-        self._undo_due()
+        self._active += [_ActiveFault(cycle, step, step.at_s, undo_immediately=True) for cycle in cycles]
+        self._undo_expired_faults()
 
-    def _next_undo(self) -> float:
+    def _next_undo_at(self) -> float:
         return min((active.undo_at for active in self._active), default=inf)
 
-    def _undo_due(self) -> None:
+    def _undo_expired_faults(self) -> None:
         for active in tuple(self._active):
             if active.undo_at <= self._now():
                 self._active.remove(active)
@@ -236,16 +234,16 @@ def _missing_target_text(step: FaultStep) -> str:
 
 def nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
     if step.peer:
-        return _partition_ends(log, step)[:1]
+        return _partition_node_pair(log, step)[:1]
     return _candidate_nodes(log, step)[: 1 if step.target == FOLLOWER else None]
 
 
 def peer_of_step(log: FaultLog, step: FaultStep) -> str:
     """Return the node that the step's second partition target (such as ``leader``) refers to now; empty if none."""
-    return "".join(_partition_ends(log, step)[1:]) if step.peer else ""
+    return "".join(_partition_node_pair(log, step)[1:]) if step.peer else ""
 
 
-def _partition_ends(log: FaultLog, step: FaultStep) -> list[str]:
+def _partition_node_pair(log: FaultLog, step: FaultStep) -> list[str]:
     pairs = product(*(_candidate_nodes(log, end) for end in step.both_directions))
     return next(([node, peer] for node, peer in pairs if node != peer), [])
 

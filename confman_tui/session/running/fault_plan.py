@@ -32,7 +32,7 @@ def check_faults(settings: Settings) -> None:
         urls = nodes_of(settings)
         # With --discover, the schedule is checked again once the members are known.
         nodes = MAX_MEMBERS if settings.discover else len(urls)
-        _check_commands(settings, means, urls)
+        _check_fault_commands(settings, means, urls)
     if settings.faults is None:
         return
     lengths: list[float | None] = [None]
@@ -51,17 +51,17 @@ def check_faults(settings: Settings) -> None:
             )
 
 
-def _check_commands(settings: Settings, means: FaultMeans, nodes: Sequence[str]) -> None:
+def _check_fault_commands(settings: Settings, fault_methods: FaultMeans, nodes: Sequence[str]) -> None:
     injects = settings.command == DRILL or settings.faults is not None or not settings.headless
-    if settings.discover and means.names_nodes_by_position and injects:
+    if settings.discover and fault_methods.names_nodes_by_position and injects:
         raise UsageError("{number} and {index} count the nodes in --nodes: with --discover, use {member} or {host}")
-    for kind in means.commands:
+    for kind in fault_methods.commands:
         # a node tells its name only later
         targets = [
             CommandTarget(host_of(node), port_of(node), at, f"NAME-{at}", f"MEMBER-{at}")
             for at, node in enumerate(nodes, 1)
         ]
-        lines = [shlex.join(redact_secrets(means.command_line(kind, target, targets[0]))) for target in targets]
+        lines = [shlex.join(redact_secrets(fault_methods.command_line(kind, target, targets[0]))) for target in targets]
         if len(set(lines)) < len(lines):
             raise UsageError(f"the command for {kind} would be the same for several nodes: {lines[-1]}")
 
@@ -85,7 +85,7 @@ def faults_of_run(settings: Settings, *, nodes: int, demo: bool, ends_s: float |
 
 
 def schedule_text(settings: Settings, schedule: Schedule) -> str:
-    """Return the notice that lists a run's faults, with the seed of random ones, so that it can be repeated."""
+    """Return a message that lists a run's faults, with the seed of random faults so that the run can be reproduced."""
     random = settings.faults is not None and settings.faults.startswith("random:")
     seed = f" (--faults {settings.faults} --seed {settings.seed})" if random else ""
     return f"faults of this run: {format_schedule(schedule)}{seed}"

@@ -17,7 +17,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import DRILL_NAME, Routing
 
 LOCUSTFILE_PROBE_INTERVAL_S = 0.5
-"""Seconds between the probe writes that detect write downtime. More would reduce the locustfile's throughput."""
+"""Seconds between the probe writes that detect write downtime; faster probing would reduce the measured throughput."""
 
 
 def refuse_unsupported(plan: RunPlan, settings: Settings) -> None:
@@ -52,7 +52,7 @@ async def with_locustfile_loaded(session: Session, plan: RunPlan) -> RunPlan:
 
 
 def probe_interval_s(plan: RunPlan) -> float:
-    """Return the probe's interval during a run; 0 if the run's own writes are recorded and show any downtime."""
+    """Return the seconds between probe writes in a run; 0 (no probe) if the run's own writes show any downtime."""
     if not plan.workload.locustfile:
         return 0.0
     return FAST_PROBE_S if plan.scenario == DRILL_NAME else LOCUSTFILE_PROBE_INTERVAL_S

@@ -33,9 +33,8 @@ _FAULTS_THAT_HANG_REQUESTS = frozenset((FaultKind.PAUSE, *LINK_FAULTS))
 async def preflight(
     session: Session, plans: Sequence[RunPlan], *, fault: str | None = None, scheduled: bool = True
 ) -> None:
-    """Check the planned runs (one plan per repeat) and raise the open-file limit. ``fault`` is the kind of fault if
-    this is a drill. ``scheduled`` is whether ``--faults`` applies. Raises UsageError for an unsafe or impossible
-    run."""
+    """Check the planned runs (one plan per repeat) and raise the open-file limit. Raises UsageError for an unsafe or
+    impossible run. ``fault`` is a drill's kind of fault; ``scheduled`` is whether ``--faults`` applies."""
     settings, cluster = session.settings, session.cluster
     await session.require_agreement()
     warnings: dict[str, None] = {}
@@ -104,11 +103,11 @@ def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
         raise UsageError(f"--faults: '{first}': {why}; to lose the quorum on purpose, use the target {MAJORITY}")
 
 
-async def _check_quota(session: Session, writing: Sequence[RunPlan]) -> None:
+async def _check_quota(session: Session, plans: Sequence[RunPlan]) -> None:
     """Check that all runs fit into the quota together, because deleting keys frees no space."""
     dataset = session.cluster.dataset
     space = await dataset.space()
     seeding = 0 if dataset.seeded else stored_bytes(dataset.tier.keys, dataset.default_value_bytes)
     space.check_bytes("seeding", seeding)
-    runs = sum(stored_bytes(planned_writes(plan) + plan.workload.seeded_keys, plan.value_bytes) for plan in writing)
-    space.check_bytes(", ".join(dict.fromkeys(plan.scenario for plan in writing)), seeding + runs)
+    runs = sum(stored_bytes(planned_writes(plan) + plan.workload.seeded_keys, plan.value_bytes) for plan in plans)
+    space.check_bytes(", ".join(dict.fromkeys(plan.scenario for plan in plans)), seeding + runs)

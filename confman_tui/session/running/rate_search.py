@@ -9,12 +9,12 @@ from confman_tui.results.capacity import Capacity
 
 START_RATE = 100
 RESOLUTION = 1.05
-"""The search ends when the failing rate is at most this many times the sustained one."""
+"""The search ends when the lowest failing rate is at most this many times the highest passing rate."""
 
 
 def next_rate(found: Capacity, start: int, ceiling: int) -> int | None:
-    """Return the next rate to try, or None when the search is complete. A rate that was not tried before is at most
-    ``ceiling``. If two trials at one rate disagree, a third decides, so that one outlier does not change the result."""
+    """Return the next rate to try in requests/s, or None when the search is complete. If two trials at one rate
+    disagree, a third decides, so that one outlier does not change the result."""
     low, failing = found.rps, found.failing
     if found.trials and found.pass_margin(last := found.trials[-1].rate) == 0 and last <= found.safe_rate:
         return last

@@ -32,8 +32,8 @@ from confman_tui.workloads.data.space import Space
 from confman_tui.workloads.streams.calls import stream_connections
 
 NORMAL_POLLING_TIMEOUT_S = 5.0
-"""How long a run waits for fast polling to end. Seeding a slow cluster can trigger it, and its polls and probe writes
-then cost a real cluster a quarter of its reads, and more of its writes."""
+"""How long a run waits for fast polling to end. Seeding a slow cluster can trigger fast polling, which lowers a real
+cluster's read throughput by a quarter, and its write throughput by more."""
 _MAX_WRITES_PER_USER_PER_S, _MAX_BYTES_PER_S = 200, 100 * 1024**2
 """Throughput that hardly any cluster exceeds, used to estimate how much a run will write."""
 WRITE_STREAM_WAIT_S = 0.3
@@ -42,7 +42,8 @@ WRITE_STREAM_WAIT_S = 0.3
 
 @dataclass(frozen=True)
 class SeriesStep:
-    """One step of a series: how its run differs from an ordinary one."""
+    """The settings of one step of a series (runs of a scenario with varying users, rate, payload or key count).
+    ``users``, ``payload_bytes``, ``rate`` and ``warmup_s`` are None if the usual value applies."""
 
     label: str
     """For example ``step 3 of 4``."""
@@ -50,22 +51,19 @@ class SeriesStep:
     """The base name of the step's files, without the tier prefix."""
     duration_s: float
     users: int | None = None
-    """The number of users; None: the scenario's default."""
     payload_bytes: int | None = None
-    """The size of written values; None: as in the settings."""
     prepare: Callable[[], Awaitable[None]] | None = None
-    """Prepares the data before each of its runs."""
+    """Prepares the data before each of the step's runs."""
     faults: bool = True
-    """Whether ``--faults`` applies to it."""
+    """Whether ``--faults`` applies to the step."""
     rate: float | None = None
     warmup_s: float | None = None
-    """The length of the warm-up; None: as in the settings."""
     objective: tuple[Threshold, ...] = ()
-    """The thresholds of a capacity search's trial, which replace those of the settings. Such a step is never
-    repeated."""
+    """For a capacity search's trial, which is never repeated: the thresholds that replace the configured ones."""
 
 
 def effective_settings(session: Session) -> Settings:
+    """Return the settings with the tier, demo flag and request timeout that are actually in use."""
     cluster = session.cluster
     return replace(
         session.settings,
@@ -133,8 +131,8 @@ async def run_scenario(session: Session, scenario: Scenario, step: SeriesStep | 
     name = scenario.name if plan.rate is not None else name_with_users(scenario.name, plan.users)
     previous = PreviousRun(effective_settings(session), name) if step is None else None
     done: ScenarioResult | None = None
-    for number in range(1, _repeats(session, step) + 1):
-        run = await _prepare(session, scenario, step, number)
+    for number in range(1, _repeat_count(session, step) + 1):
+        run = await _prepare_run(session, scenario, step, number)
         if run is None:
             break
         with as_current_run(session, run):
@@ -154,12 +152,14 @@ async def run_scenario(session: Session, scenario: Scenario, step: SeriesStep | 
     return done
 
 
-def _repeats(session: Session, step: SeriesStep | None) -> int:
+def _repeat_count(session: Session, step: SeriesStep | None) -> int:
     return 1 if step is not None and step.objective else session.settings.repeat
 
 
-async def _prepare(session: Session, scenario: Scenario, step: SeriesStep | None, number: int) -> ScenarioRun | None:
-    """Prepare everything before the first request: a leader, the data, the workers. None after a stop."""
+async def _prepare_run(
+    session: Session, scenario: Scenario, step: SeriesStep | None, repeat: int
+) -> ScenarioRun | None:
+    """Wait for a leader and prepare the data and workers for one repeat; return None if the user stopped the run."""
     cluster, settings = session.cluster, session.settings
     leader = await cluster.wait_for_leader()
     if session.stopping():
@@ -186,7 +186,9 @@ async def _prepare(session: Session, scenario: Scenario, step: SeriesStep | None
     session.phase(Phase.RUNNING, scenario.name)
     if run.faults.schedule:
         session.notice(schedule_text(session.settings, run.faults.schedule))
-    announce_run(session, run, number=number, runs=_repeats(session, step), step=step.label if step is not None else "")
+    announce_run(
+        session, run, number=repeat, runs=_repeat_count(session, step), step=step.label if step is not None else ""
+    )
     return run
 
 
@@ -233,7 +235,7 @@ async def new_run(
 
 
 async def _with_workload_keys_seeded(session: Session, plan: RunPlan) -> RunPlan:
-    """Replace the keys of the previous workload with those of this one, if it has any."""
+    """Remove the previous workload's keys, seed the keys of the plan's workload, and return the plan with them."""
     cluster, workload = session.cluster, plan.workload
     if workload.keys:
         session.phase(Phase.SEEDING, f"{workload.keys:,} keys of {workload.name or plan.scenario}")
@@ -262,7 +264,7 @@ def planned_writes(plan: RunPlan) -> float:
 
 
 def announce_run(session: Session, run: ScenarioRun, *, number: int = 1, runs: int = 1, step: str = "") -> None:
-    """Report the start of the run's first users, and create its folder."""
+    """Create the run's folder and emit `ScenarioStarted` for repeat ``number`` of ``runs``; ``step`` is a label."""
     plan = run.plan
     session.saver.begin_run(run, number=number, runs=runs)
     session.emit(

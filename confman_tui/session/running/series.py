@@ -1,5 +1,5 @@
-"""Runs scenarios in turn, series over users, rates or payloads, and the key-count sweep. Each step is an ordinary run
-on the same data. After a stop, the finished steps count."""
+"""Runs scenarios in turn, series over user counts, rates or payload sizes, and the sweep over key counts. Each step is
+an ordinary run on the same data. If the user stops a series, its finished steps are saved."""
 
 from __future__ import annotations
 
@@ -35,20 +35,19 @@ def _step_label(number: int, total: int, value: str = "") -> str:
 
 
 class TooManyKeysError(UsageError):
-    """The cluster has more keys than every size of the sweep. ``held`` is their number, of which ``seeded`` are
-    seeded."""
+    """The cluster already has more keys than every key count requested for the sweep."""
 
-    def __init__(self, held: int, seeded: int) -> None:
+    def __init__(self, keys: int, seeded_keys: int) -> None:
         super().__init__(
-            f"--entries: the cluster holds {held:,} keys already, more than every requested size; name a larger one"
+            f"--entries: the cluster holds {keys:,} keys already, more than every requested size; name a larger one"
         )
-        self.held = held
-        """The number of keys on the cluster."""
-        self.seeded = seeded
+        self.keys = keys
+        self.seeded_keys = seeded_keys
 
 
 class SeriesSaver:
-    """Collects a series' steps; saves and reports the series at its end, in every case."""
+    """A context manager that collects a series' steps, and saves and reports the series on exit, even after an error. A
+    step is identified by its ``value``: its user count, rate, payload size or key count."""
 
     def __init__(self, session: Session, series: RunSeries, manifest: Mapping[str, Any] | None = None) -> None:
         self._manifest = manifest
@@ -200,18 +199,18 @@ async def run_sweep(session: Session) -> None:
     await session.seed_if_needed()
     if not session.stopping():
         try:
-            await _sweep(session)
+            await _run_sweep_steps(session)
         except TooManyKeysError as error:
             if not session.interactive:
                 raise
             # the TUI has a key that resets the data
-            session.emit(SweepRefused(error.held, error.seeded, session.settings.entries[-1], session.clock()))
+            session.emit(SweepRefused(error.keys, error.seeded_keys, session.settings.entries[-1], session.clock()))
     session.report_idle()
 
 
-async def _sweep(session: Session) -> None:
-    """Measure each size, removing a run's writes before the next, then reset the data. Raises UsageError if the cluster
-    has too many keys or a size needs too much memory. Finished steps are saved even after a ClusterError."""
+async def _run_sweep_steps(session: Session) -> None:
+    """Measure at each key count, removing a run's writes before the next, then reset the data. Raises UsageError if the
+    cluster has too many keys or a step needs too much memory. Finished steps are saved even after a ClusterError."""
     settings = session.settings
     sizes = settings.entries
     length = settings.duration_s or DEFAULT_SWEEP_RUN_S
@@ -223,7 +222,7 @@ async def _sweep(session: Session) -> None:
             session.phase(Phase.CLEANING, "what earlier runs left")
             await session.cluster.dataset.reset()
             for number, size in enumerate(sizes, start=1):
-                held = await _fill_to(session, size)
+                held = await _seed_up_to(session, size)
                 if session.stopping():
                     break
                 if held > MAX_KEY_COUNT_RATIO * size:
@@ -256,7 +255,7 @@ async def _remove_sweep_keys(session: Session) -> None:
         await session.cluster.dataset.remove_filled()
 
 
-async def _fill_to(session: Session, size: int) -> int:
+async def _seed_up_to(session: Session, size: int) -> int:
     """Seed keys until the whole cluster has ``size`` of them; returns the actual number."""
     held = await session.cluster.count_entries()
     if held is None or held >= size or session.stopping():
@@ -266,17 +265,19 @@ async def _fill_to(session: Session, size: int) -> int:
     return size
 
 
-def _with_key_count_note(result: ScenarioResult, size: int) -> ScenarioResult:
+def _with_key_count_note(result: ScenarioResult, wanted_keys: int) -> ScenarioResult:
     found = [run.entries_before for run in runs_of(result)]
-    off = max(found, key=lambda entries: abs(entries - size))
-    if abs(off - size) <= max(KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE * size):
+    off = max(found, key=lambda entries: abs(entries - wanted_keys))
+    if abs(off - wanted_keys) <= max(KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE * wanted_keys):
         return result
-    why = "others wrote" if off > size else "others removed some"
-    note = f"ran with {off:,} keys, not {size:,}: {why} meanwhile"
+    why = "others wrote" if off > wanted_keys else "others removed some"
+    note = f"ran with {off:,} keys, not {wanted_keys:,}: {why} meanwhile"
     return replace(result, note="; ".join(filter(None, [result.note, note])))
 
 
-async def _measure_sweep_step(session: Session, label: str, size: int, length: float) -> tuple[ScenarioResult, ...]:
+async def _measure_sweep_step(
+    session: Session, label: str, key_count: int, duration_s: float
+) -> tuple[ScenarioResult, ...]:
     results: list[ScenarioResult] = []
     for name in SWEEP_SCENARIOS:
         scenario = session.settings.scenario(name)
@@ -286,11 +287,13 @@ async def _measure_sweep_step(session: Session, label: str, size: int, length: f
             # the probe writes while there is no other load
             await (session.cluster.dataset.reset() if writes else session.cluster.dataset.remove_spent_probe_keys())
 
-        stem = step_stem(SeriesKind.ENTRIES, name, size)
-        result = await run_scenario(session, scenario, SeriesStep(label, stem, length, prepare=prepare, faults=False))
+        stem = step_stem(SeriesKind.ENTRIES, name, key_count)
+        result = await run_scenario(
+            session, scenario, SeriesStep(label, stem, duration_s, prepare=prepare, faults=False)
+        )
         if result is None:
             return tuple(results)
-        results.append(_with_key_count_note(result, size))
+        results.append(_with_key_count_note(result, key_count))
         if result.aborted:
             break
     if not session.stopping():

@@ -1,4 +1,4 @@
-"""Verifies a run's writes: waits for nodes that are behind, and has the writes read back from all nodes."""
+"""Verifies a run's writes: waits for lagging nodes, then reads the writes back from all nodes."""
 
 from __future__ import annotations
 
@@ -26,8 +26,7 @@ from confman_tui.settings.fault_kinds import ALL_FAULTS, ISOLATING_FAULTS, REMOV
 
 async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) -> Verification:
     """Read the run's acknowledged writes back from every responding node, once lagging nodes have caught up. The result
-    names nodes that are down or cut off. Rejected writes are remembered, to check later that they were never
-    applied."""
+    names nodes that are down or cut off. Rejected writes are stored for a later check that none was applied."""
     cluster, settings, phantoms = session.cluster, session.settings, set[str]()
     log, violations = history.log, Violations()
     status = _CatchUpStatus(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
@@ -72,9 +71,8 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     return verification
 
 
-async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, detail: str) -> tuple[UnreadNode, ...]:
-    """Wait up to ``--wait`` for the lagging nodes that can be expected to catch up; returns the nodes that can't be
-    read."""
+async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, phase_text: str) -> tuple[UnreadNode, ...]:
+    """Wait up to ``--wait`` for the lagging nodes that are expected to catch up; return the unreadable nodes."""
     monitor, stop, announced = session.cluster.monitor, session.stop_verifying, ""
 
     def over(view: ClusterView) -> bool:
@@ -86,12 +84,12 @@ async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, deta
             session.phase(Phase.VERIFYING, f"waiting for {text}")
         return not left or stop.is_set()
 
-    session.phase(Phase.VERIFYING, detail)
+    session.phase(Phase.VERIFYING, phase_text)
     with contextlib.suppress(StoppedError):
         await unless_stopped(monitor.wait_for(over, session.settings.wait_s), stop, 0.0)
     if announced:
-        session.phase(Phase.VERIFYING, detail)
-    return status.unreadable()
+        session.phase(Phase.VERIFYING, phase_text)
+    return status.unreadable_nodes()
 
 
 class _CatchUpStatus:
@@ -107,6 +105,7 @@ class _CatchUpStatus:
         self._lagging_nodes: tuple[LaggingNode, ...] = ()
 
     def update(self, view: ClusterView) -> tuple[LaggingNode, ...]:
+        """Reassess the nodes from this view, and return the lagging nodes that are expected to catch up."""
         self._lagging_nodes = self._catch_up.behind(view, self._fault_undone_at_by_node())
         return nodes_to_wait_for(
             self._lagging_nodes, view.membership, self._faulted_nodes(view), view.at, self._wait_s, self._run_began
@@ -125,7 +124,7 @@ class _CatchUpStatus:
             if one.kind in ISOLATING_FAULTS or (one.kind in REMOVES_NODE and one.node not in view.responding)
         }
 
-    def unreadable(self) -> tuple[UnreadNode, ...]:
+    def unreadable_nodes(self) -> tuple[UnreadNode, ...]:
         """Return the lagging nodes that the check must skip, because they don't respond or have an injected fault."""
         view = self._monitor.view
         hurt = self._faulted_nodes(view)

@@ -1,4 +1,4 @@
-"""Adds late phantoms (rejected writes that appeared after verification) to a session's results and files."""
+"""Corrects a session's saved results when rejected writes turn out to have been applied late (late phantoms)."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class SessionResults(Protocol):
 
 
 def add_late_phantoms(session: SessionResults, run: ScenarioRun, keys: Sequence[BrokenKey]) -> None:
-    """Add these late phantoms to the results and files of the run and of its series or drill. With ``--repeat``,
+    """Add the late phantoms ``keys`` to the results and files of the run and of its series or drill. With ``--repeat``,
     ``run`` is the last repeat, and the phantoms of all repeats are saved in its folder."""
     own = result_with_phantoms(run.own_result, keys) if run.own_result is not None else None
     for result in session.results:

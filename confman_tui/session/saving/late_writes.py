@@ -18,20 +18,20 @@ from confman_tui.session.saving.run_recorder import ScenarioRun
 READ_TIMEOUT_ON_QUIT_S = 1.0
 
 Amend = Callable[[ScenarioRun, Sequence[BrokenKey]], None]
-"""Adds late phantoms to the results of a run, or of the repeated runs of which it was the last."""
+"""Adds late phantoms to a run's results. For a repeated scenario, the run is its last repeat."""
 
 
 class LateCheck:
     """Re-reads one cluster's rejected writes to find any that were applied late. Used on the session's loop."""
 
     def __init__(
-        self, cluster: ClusterConnection, emit: Sink, amend: Amend, leaving: asyncio.Event, clock: Clock
+        self, cluster: ClusterConnection, emit: Sink, add_phantoms: Amend, user_quit: asyncio.Event, clock: Clock
     ) -> None:
-        """``amend`` is called at shutdown, when the results are complete. ``leaving`` is set when the user quits."""
+        """``add_phantoms`` is called at shutdown, when the results are complete."""
         self._cluster = cluster
         self._emit = emit
-        self._add_phantoms_to_results = amend
-        self._user_quit = leaving
+        self._add_phantoms_to_results = add_phantoms
+        self._user_quit = user_quit
         self._clock = clock
         self._rejected_writes = RefusedWrites()
         self._runs: dict[str, ScenarioRun] = {}
@@ -46,10 +46,10 @@ class LateCheck:
     async def before_removal(self) -> None:
         """Read the remaining rejected writes now, because the runs' data is about to be removed."""
         if self._rejected_writes.unread:
-            await self._read()
+            await self._reread_rejected_writes()
 
     async def at_end(self, late_s: float) -> None:
-        """Read all rejected writes for the last time, no earlier than ``late_s`` after the last rejection."""
+        """Re-read all rejected writes for the last time, at least ``late_s`` seconds after the last rejection."""
         if not len(self._rejected_writes):
             return
         if (wait_s := self._rejected_writes.last_ended + late_s - self._clock()) > 0 and not self._user_quit.is_set():
@@ -58,13 +58,13 @@ class LateCheck:
                 await asyncio.wait_for(self._user_quit.wait(), wait_s)
         count = len(self._rejected_writes)
         self._report_phase(f"{count:,} rejected write{'s' * (count != 1)} again, for late effects")
-        await self._read()
+        await self._reread_rejected_writes()
         self._rejected_writes = RefusedWrites()
         for name, keys in self._phantoms_by_run.items():
             self._add_phantoms_to_results(self._runs[name], keys)
         self._phantoms_by_run = {}
 
-    async def _read(self) -> None:
+    async def _reread_rejected_writes(self) -> None:
         monitor, writes = self._cluster.monitor, self._rejected_writes
         nodes = monitor.view.readable
         reading, stop = LatePhantomResult(total=len(writes)), asyncio.Event()

@@ -1,4 +1,4 @@
-"""The faults of one run, for its JSON file and its verdict."""
+"""Collects the faults of one run, for its JSON file and its verdict."""
 
 from __future__ import annotations
 
@@ -20,7 +20,8 @@ BY_SCHEDULE = "schedule"
 
 
 class RunFaults:
-    """Collects the faults of one run, planned and requested, for its result. Used on the session's loop."""
+    """A run's fault schedule and the faults actually injected. Times are seconds since the epoch, except ``planned_s``,
+    which is a step's offset from the run's start. Used on the session's loop."""
 
     def __init__(self, injector: FaultInjector, schedule: Schedule = ()) -> None:
         self.schedule = schedule
@@ -29,7 +30,7 @@ class RunFaults:
         self.ended = inf
         """When the run ended; infinite until then, and for a run without a fault schedule."""
         self.skipped: list[str] = []
-        """A sentence for each fault that was due and never requested."""
+        """A message for each scheduled fault that was not injected, with the reason."""
         self._injector = injector
         self._first_request_index, self._first_cycle_index = len(injector.log.requests), len(injector.log.cycles)
         self._step_and_offset_by_fault: dict[Fault, tuple[FaultStep, float]] = {}
@@ -56,32 +57,32 @@ class RunFaults:
         return faults_finding(cycles, self.skipped, elections, self._injector.remedy, self.ended, log.down())
 
     def other_nodes_down(self) -> list[str]:
-        """Return the member names (or URLs) of the nodes that are down, except those that had recovered from one of
-        this run's faults, which the check of the faults reports."""
+        """Return the member names (or URLs) of the nodes that are down. Nodes that had recovered from one of this run's
+        faults are omitted, because `finding` reports them."""
         log = self._injector.log
         hit = {cycle.node for cycle in self.cycles if cycle.recovered_at is not None}
         return [log.member_name(node) or node for node in log.down() if node not in hit]
 
     def as_results(self, began: float) -> tuple[RunFault, ...]:
-        """Return all requested faults in order. ``began`` is the run's start, used if none was noted."""
+        """Return the requested and missed faults by time. ``began`` is the run's start if `self.began` is None."""
         origin, log = began if self.began is None else self.began, self._injector.log
         cycles = {cycle.fault: cycle for cycle in self.cycles}
-        found = [self._result(one, cycles.get(one), origin) for one in log.requests[self._first_request_index :]]
+        found = [self._to_run_fault(one, cycles.get(one), origin) for one in log.requests[self._first_request_index :]]
         found += [
             RunFault(kind, node, at - origin, BY_SCHEDULE, step.amount, str(step), planned_s, why)
             for at, kind, node, step, planned_s, why in self._missed_steps
         ]
         return tuple(sorted(found, key=lambda one: one.offset_s))
 
-    def _result(self, request: Fault, cycle: FaultCycle | None, origin: float) -> RunFault:
+    def _to_run_fault(self, request: Fault, cycle: FaultCycle | None, run_start: float) -> RunFault:
         def offset(at: float | None) -> float | None:
-            return None if at is None else at - origin
+            return None if at is None else at - run_start
 
         step, planned_s = self._step_and_offset_by_fault.get(request, ("", None))
         result = RunFault(
             request.kind,
             request.node,
-            request.at - origin,
+            request.at - run_start,
             request.by,
             request.amount,
             str(step),

@@ -29,17 +29,16 @@ class RunFiles:
         plan: RunPlan,
         settings: Settings,
         folder: RunFolder | None,
-        names: tuple[str, str],
+        base_names: tuple[str, str],
         nodes: Sequence[str],
         started: float,
-        report: Callable[[str], None],
+        on_write_error: Callable[[str], None],
     ) -> None:
-        """Open the files. ``names`` holds the files' base name in the run's folder and their base name in the output
-        folder. These differ for a step of a series, of which only the timeline is published. ``started`` is in seconds
-        since the epoch. ``report`` is called with each write error as a sentence, and may be called with "" when there
-        is no error."""
-        name, stem = names
-        self._report_write_error = report
+        """Open the files. ``base_names`` is (file name stem in the run's folder, stem in the output folder). The two
+        differ for a step of a series, of which only the timeline is published. ``started`` is in seconds since the
+        epoch. ``on_write_error`` gets each error message, and may get "" when there is no error."""
+        name, stem = base_names
+        self._report_write_error = on_write_error
         self._output_dir = settings.output_dir
         self._is_step = name != stem
         self._published_timeline = path_of(settings.output_dir, settings.tier, stem, "timeline.csv")
@@ -55,7 +54,6 @@ class RunFiles:
                 LatencyLog(directory / WRITE_LOG, started) if plan.write_share > 0 else None,
             )
         self.prefix = directory / f"{settings.tier}-{name}"
-        """The path prefix of Locust's CSV files."""
         self._timeline = TimelineWriter(path_of(directory, settings.tier, name, "timeline.csv"), nodes)
         self._timeline_file: Path | None = None
         self._report_write_errors()
@@ -74,12 +72,12 @@ class RunFiles:
         self,
         sample: SecondSample,
         view: ClusterView,
-        marks: Sequence[str],
-        without_writes: bool,
+        annotations: Sequence[str],
+        had_write_downtime: bool,
         generator: GeneratorSample | None,
         metrics: Mapping[str, NodeActivity],
     ) -> None:
-        self._timeline.append_row(sample, view, marks, without_writes, generator, metrics)
+        self._timeline.append_row(sample, view, annotations, had_write_downtime, generator, metrics)
         self._report_write_errors()
 
     def close(self) -> None:
@@ -89,6 +87,7 @@ class RunFiles:
         self._report_write_errors()
 
     def publish(self, outcome: RunOutcome) -> RunOutcome:
+        """Put the finished files into the output folder, and return the outcome with their paths there."""
         self._report_write_error(outcome.file_error)
         targets = {} if self._is_step else {file: self._output_dir / file.name for file in outcome.files}
         if self._timeline_file is not None:

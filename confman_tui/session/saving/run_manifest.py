@@ -18,17 +18,17 @@ from confman_tui.settings.scenarios import Routing, Target
 def manifest_for(
     kind: RunKind,
     name: str,
-    at: float,
+    started: float,
     settings: Settings,
     cluster: ClusterConnection,
     environment: RunEnvironment,
-    **more: Any,
+    **overrides: Any,
 ) -> Manifest:
-    """Return the manifest of a run that begins at ``at``. Fields in ``more`` take precedence."""
+    """Return the manifest of a run that begins at ``started`` (epoch seconds). ``overrides`` replace its fields."""
     common = Manifest(
-        id=id_for(at, name, settings.tier),
+        id=id_for(started, name, settings.tier),
         kind=kind,
-        started=at,
+        started=started,
         scenario=name,
         tier=settings.tier,
         label=settings.redact(settings.label or ""),
@@ -59,10 +59,10 @@ def manifest_for(
         writer_pid=environment.pid,
         writer_started=environment.started,
     )
-    return msgspec.structs.replace(common, **more)
+    return msgspec.structs.replace(common, **overrides)
 
 
-def manifest_fields_of_plan(plan: RunPlan, entries_before: int) -> dict[str, Any]:
+def manifest_fields_of_plan(plan: RunPlan, keys_before_run: int) -> dict[str, Any]:
     return {
         "of_scenario": plan.scenario,
         "workload": plan.workload.description,
@@ -78,6 +78,6 @@ def manifest_fields_of_plan(plan: RunPlan, entries_before: int) -> dict[str, Any
         "keepalive_s": None if plan.routing is Routing.HEALTHY else plan.keepalive_s,
         "warmup_s": plan.warmup_s,
         "workers": plan.workers,
-        "entries_before": entries_before,
+        "entries_before": keys_before_run,
         "request_timeout_s": plan.request_timeout_s,
     }

@@ -60,16 +60,15 @@ from confman_tui.workloads.data.space import Space
 STOPS_WITHIN_S = 3.0
 """How long writes may go on after a sample has shown that the run must stop."""
 INTERRUPTED = ExitReason(EXIT_INTERRUPTED, "the program was ended while it ran", "interrupted")
-"""The exit reason of a run during which the program was ended."""
 
 
 class ScenarioRun:
-    """Records the results of one plan. Used on the session's loop, except for `post_sample`."""
+    """Records one run of a scenario and saves its result. Used on the session's loop, except for `post_sample`."""
 
     outcome: RunOutcome | None = None
     """Set by the caller within `recording` when the engine's run has ended."""
     own_result: ScenarioResult | None = None
-    """The result of this run alone (not of its repeats), once it is saved."""
+    """The saved result of this run alone, not merged with earlier repeats; None until it is saved."""
     is_step: bool
     """Whether the run is one step of a series."""
     name: str
@@ -96,8 +95,8 @@ class ScenarioRun:
         space: Space | None = None,
         is_trial: bool = False,
     ) -> None:
-        """``stem`` is the base name of the files in the output folder if the run is a step of a series. ``space`` is
-        the storage quota left before the run. ``is_trial`` marks a trial of a capacity search."""
+        """``entries_before`` is the cluster's key count and ``space`` its free storage quota, both before the run.
+        ``stem`` is given only for a step of a series. ``is_trial`` marks a trial of a capacity search."""
         self.plan = plan
         self.entries_before = entries_before
         self.timeline = RunTimeline()
@@ -154,13 +153,15 @@ class ScenarioRun:
                 self._in_write_downtime = True
 
     def note_began(self) -> None:
-        """Note when the first users started, as soon as that is known."""
+        """Store the time at which the first users started, once the engine knows it."""
         if self.faults.began is None:
             self.faults.began = self._engine.run_began
 
-    def _nodes_availability(self, outcome: RunOutcome, *, checked: bool) -> tuple[NodeAvailability, ...]:
+    def _read_availability_by_node(self, outcome: RunOutcome, *, from_read_check: bool) -> tuple[NodeAvailability, ...]:
         failed = {held.node: held.reads_failed for held in outcome.by_node}
-        found = self.availability.between(outcome.started, outcome.ended, Basis.READS if checked else Basis.POLLS)
+        found = self.availability.between(
+            outcome.started, outcome.ended, Basis.READS if from_read_check else Basis.POLLS
+        )
         return tuple(replace(one, reads_failed=failed.get(one.node, 0)) for one in found)
 
     def change_rate(self, factor: float) -> bool:
@@ -226,10 +227,10 @@ class ScenarioRun:
             text = f"a node keeps resetting connections: this address has probably reached its {setting}"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
 
-    def _track_generator_cpu_limit(self, sample: SecondSample, used: GeneratorSample | None) -> None:
+    def _track_generator_cpu_limit(self, sample: SecondSample, cpu_sample: GeneratorSample | None) -> None:
         first = self._generator_bound_rule.verdict is None
-        self._generator_use.add(sample, used)
-        if not self._generator_bound_rule.add(sample, used):
+        self._generator_use.add(sample, cpu_sample)
+        if not self._generator_bound_rule.add(sample, cpu_sample):
             return
         bound = self._generator_bound_rule.ongoing
         assert bound is not None
@@ -237,7 +238,7 @@ class ScenarioRun:
         if first:
             self._emit(GeneratorLimitReached(self.plan.scenario, self._clock(), bound))
 
-    def _write_timeline_row(self, sample: SecondSample, view: ClusterView, used: GeneratorSample | None) -> None:
+    def _write_timeline_row(self, sample: SecondSample, view: ClusterView, cpu_sample: GeneratorSample | None) -> None:
         closed = [window for window in self.timeline.windows if window.end is not None and window.end >= sample.start]
         marks = [
             *self._pending_timeline_notes,
@@ -247,7 +248,7 @@ class ScenarioRun:
         self._pending_timeline_notes.clear()
         self._in_write_downtime = self._monitor.open_window is not None
         if self._files is not None:
-            self._files.write_timeline_row(sample, view, marks, without, used, self._metrics_since_last_row())
+            self._files.write_timeline_row(sample, view, marks, without, cpu_sample, self._metrics_since_last_row())
 
     def _metrics_since_last_row(self) -> dict[str, NodeActivity]:
         metrics, new = self._monitor.metrics, dict[str, NodeActivity]()
@@ -257,11 +258,11 @@ class ScenarioRun:
                 new[node], self._last_scrape_end_by_node[node] = activity, activity.until
         return new
 
-    def report_unwritten(self, trouble: str) -> None:
-        """Report the message of a failed file write, unless it was reported before. An empty message is ignored."""
-        if trouble and trouble not in self._reported_errors:
-            self._reported_errors.add(trouble)
-            self._emit(NoticeGiven(Level.ERROR, trouble, self._clock(), EXIT_UNWRITTEN))
+    def report_unwritten(self, message: str) -> None:
+        """Emit the error message of a failed file write, unless it is empty or was already emitted."""
+        if message and message not in self._reported_errors:
+            self._reported_errors.add(message)
+            self._emit(NoticeGiven(Level.ERROR, message, self._clock(), EXIT_UNWRITTEN))
 
     # -- the run and its end
 
@@ -319,7 +320,7 @@ class ScenarioRun:
             membership_changes=self.timeline.watched.member_changes,
             returns=tuple(self.timeline.returns),
             outages=self.timeline.outages(began, outcome.ended),
-            availability=self._nodes_availability(outcome, checked=reads_verdict is not None),
+            availability=self._read_availability_by_node(outcome, from_read_check=reads_verdict is not None),
             verification=verification,
             findings=tuple(self.findings),
             reads_verdict=reads_verdict,
@@ -355,8 +356,8 @@ class ScenarioRun:
         return tuple(NodeMetrics(node, activity) for node, activity in found.items() if activity is not None)
 
     def save(self, result: ScenarioResult, own: ScenarioResult | None = None, *, again: bool = False) -> ScenarioResult:
-        """Save the result of all repeats so far and return it with its file names; errors become notices. ``own`` is
-        this run's result alone, if that differs. ``again``: the result was saved before."""
+        """Save the merged result of all repeats so far and return it with its file names; errors become notices.
+        ``own`` is the result of this run alone, if that differs."""
         result = replace(result, run_id=self.folder.id if self.folder is not None else "")
         self.save_own_result(replace(own or result, run_id=result.run_id))
         reported = len(self._reported_errors)
@@ -373,15 +374,15 @@ class ScenarioRun:
         unwritten = [ExitReason(EXIT_UNWRITTEN, text, "files not written") for text in sorted(self._reported_errors)]
         return replace(result, troubles=tuple(dict.fromkeys((*result.troubles, *unwritten))))
 
-    def save_own_result(self, own: ScenarioResult) -> None:
-        self.own_result = self._with_write_errors(own)
+    def save_own_result(self, result: ScenarioResult) -> None:
+        self.own_result = self._with_write_errors(result)
         self.writer.save_scenario(self.own_result)
 
 
-def _result_note(outcome: RunOutcome, aborted: str) -> str:
+def _result_note(outcome: RunOutcome, abort_reason: str) -> str:
     notes = [STOPPED_EARLY] if outcome.stopped_early else []
-    if aborted:
-        notes.append(aborted)
+    if abort_reason:
+        notes.append(abort_reason)
     if outcome.invalid:
         notes.append(f"INVALID: {outcome.invalid}")
     return "; ".join(notes)

@@ -1,7 +1,6 @@
-"""Saves a session's runs, each in a folder that is created before the run begins. If that fails, the run goes on
-without a folder. Each repeat (``--repeat``) has its own folder, because comparisons count runs; the ``group`` field of
-their manifests links them. A series has a folder too, which its steps' manifests name as their ``parent``. A drill and
-its load share one folder."""
+"""Saves a session's runs, each in a folder that is created before the run begins; a run goes on if that fails. Each
+repeat (``--repeat``) has its own folder, because comparisons count runs; the manifests' ``group`` field links them. A
+series has a folder too, the ``parent`` in its steps' manifests. A drill and its load share one folder."""
 
 from __future__ import annotations
 
@@ -85,6 +84,7 @@ class RunSaver:
     # -- runs
 
     def begin_run(self, run: ScenarioRun, *, number: int, runs: int) -> None:
+        """Create the folder of repeat ``number`` (from 1) out of ``runs``, and start recording its events."""
         self._end_run()
         parent = self._series_recording.folder.id if self._series_recording is not None else ""
         kind: RunKind = "drill" if run.name == DRILL_NAME else "step" if run.is_step else "scenario"
@@ -115,7 +115,8 @@ class RunSaver:
     # -- series
 
     def begin_series(self, series: RunSeries, settings: Settings, fields: Mapping[str, Any] | None = None) -> str:
-        """Create the folder of a series or sweep; later runs are its steps. Returns its ID, or "" on failure."""
+        """Create a series' folder, adding ``fields`` to its manifest; return its ID, or "" on failure. Later runs are
+        the series' steps."""
         self._end_run()
         sweep = series.kind is SeriesKind.ENTRIES
         name = "sweep" if sweep else f"{series.scenarios[0]}-{series.kind}"
@@ -130,16 +131,18 @@ class RunSaver:
         self._series_folders[folder.id] = folder
         return folder.id
 
-    def end_series(self, ended: RunSeries, settings: Settings) -> RunSeries:
+    def end_series(self, series: RunSeries, settings: Settings) -> RunSeries:
         """Save a series that is over or was stopped; returns it with the names of its files."""
-        at, folder = self._session.clock(), self._series_folders.get(ended.run_id)
-        return self.amend_series(ended, settings, ended=at, duration_s=at - folder.manifest.started if folder else None)
+        at, folder = self._session.clock(), self._series_folders.get(series.run_id)
+        return self.amend_series(
+            series, settings, ended=at, duration_s=at - folder.manifest.started if folder else None
+        )
 
-    def amend_series(self, series: RunSeries, settings: Settings, /, **manifest: Any) -> RunSeries:
+    def amend_series(self, series: RunSeries, settings: Settings, /, **manifest_changes: Any) -> RunSeries:
         """Save a series, or save it again after its results were corrected; returns it with the names of its files."""
         folder = self._series_folders.get(series.run_id)
         return ResultWriter(settings, self._session.cluster_summary, self._report_error, folder).series(
-            series, **manifest
+            series, **manifest_changes
         )
 
     def close_series_recording(self) -> None:
@@ -156,23 +159,24 @@ class RunSaver:
     # -- a watch
 
     def begin_watch(self, settings: Settings) -> None:
+        """Create the folder of a ``confman-tui watch`` session (read-only monitoring), and record its events."""
         at = self._session.clock()
         more = {"id": id_for(at, WATCH), "tier": "", "payload_bytes": None}
         self._series_recording = self._start_recording(self._new_folder("watch", WATCH, settings, more), sparse=True)
 
-    def end_watch(self, watched: WatchSummary, verdict: Verdict) -> None:
+    def end_watch(self, summary: WatchSummary, verdict: Verdict) -> None:
         if self._series_recording is not None:
             at, folder = self._session.clock(), self._series_recording.folder
-            figures = ManifestMetrics(elections=sum(watched.elections.values()), **verdict_fields(verdict))
+            figures = ManifestMetrics(elections=sum(summary.elections.values()), **verdict_fields(verdict))
             duration_s = at - folder.manifest.started
             self._update_manifest(folder, complete=True, ended=at, duration_s=duration_s, figures=figures)
 
     # -- errors
 
-    def _new_folder(self, kind: RunKind, name: str, settings: Settings, more: dict[str, Any]) -> RunFolder | None:
+    def _new_folder(self, kind: RunKind, name: str, settings: Settings, fields: dict[str, Any]) -> RunFolder | None:
         session = self._session
         here = self._environment or collect_environment()
-        manifest = manifest_for(kind, name, session.clock(), settings, session.cluster, here, **more)
+        manifest = manifest_for(kind, name, session.clock(), settings, session.cluster, here, **fields)
         try:
             return RunFolder(settings.output_dir, manifest)
         except ResultsError as error:
@@ -180,6 +184,7 @@ class RunSaver:
             return None
 
     def _start_recording(self, folder: RunFolder | None, *, sparse: bool = False) -> Recording | None:
+        """Start recording events in the folder. With ``sparse``, unchanged periodic readings are mostly left out."""
         if folder is None:
             return None
         loop = asyncio.get_running_loop()

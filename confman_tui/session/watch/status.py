@@ -25,11 +25,11 @@ SLOW_MEMBER_WAIT_S = 2.0
 """A member gets this long to respond, so that one slow health check does not count as a failure."""
 
 
-async def print_status(session: Session, show: Callable[[CommandOutput], None]) -> None:
+async def print_status(session: Session, print_output: Callable[[CommandOutput], None]) -> None:
     """Print the health and set the exit code. Raises ClusterError if no endpoint responds."""
     settings = session.settings
     cluster = await session.connect(demo=settings.demo)
-    health = await _observe(session, cluster)
+    health = await _poll_until_health_known(session, cluster)
     if session.interrupted:
         return
     view = cluster.monitor.view
@@ -37,7 +37,7 @@ async def print_status(session: Session, show: Callable[[CommandOutput], None]) 
     about = {"system": cluster.found.title if responds else None, "cluster_id": view.membership.cluster_id or None}
     width = get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize
     document = {"at": iso(health.at), **about, **health_document(health)}
-    show(CommandOutput(lambda: document, lambda: status_text(health, width) if responds else ""))
+    print_output(CommandOutput(lambda: document, lambda: status_text(health, width) if responds else ""))
     if not responds:
         more = await why_no_leader(settings, cluster.system, view) + ignored_variables_hint(settings)
         raise ClusterError(f"no endpoint reports its status: {cluster.monitor.describe()}{more}")
@@ -45,7 +45,7 @@ async def print_status(session: Session, show: Callable[[CommandOutput], None]) 
         session.exit_reasons.add(EXIT_UNHEALTHY, health_headline(health), printed=True)
 
 
-async def _observe(session: Session, cluster: ClusterConnection) -> ClusterHealth:
+async def _poll_until_health_known(session: Session, cluster: ClusterConnection) -> ClusterHealth:
     monitor, settings, began = cluster.monitor, session.settings, session.clock()
 
     def complete(view: ClusterView) -> bool:

@@ -1,4 +1,4 @@
-"""Asks the cluster whether members that are missing from ``--nodes`` are alive, where its metrics don't show that."""
+"""Requests the liveness of members missing from ``--nodes``, for systems whose metrics don't report it."""
 
 from __future__ import annotations
 
@@ -18,10 +18,9 @@ class UnlistedMembers:
 
     def __init__(self) -> None:
         self.requests = 0
-        """The number of liveness requests sent so far."""
 
     async def check(self, cluster: ClusterConnection) -> None:
-        """Request their liveness once. After a failure the members remain unobserved."""
+        """Request the unlisted members' liveness once. If the request fails, their state stays unknown."""
         system, monitor = cluster.system, cluster.monitor
         view = monitor.view
         if not (view.membership.unlisted and view.leader and view.ready and isinstance(system, ReportsLiveness)):

@@ -29,24 +29,24 @@ def lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
     """Yield the JSON objects for an event; none if it reports no change."""
     match event:
         case PhaseChanged(Phase.FINDING, at, nodes):
-            yield _line(at, "watching", nodes=nodes.split(", "))
+            yield _json_line(at, "watching", nodes=nodes.split(", "))
         case FactObserved(fact):
-            yield _line(fact.at, str(fact.kind), **_fact_fields(fact))
+            yield _json_line(fact.at, str(fact.kind), **_cluster_change_fields(fact))
         case ElectionMeasured(election):
-            yield _line(now, "election", **election_document(election))
+            yield _json_line(now, "election", **election_document(election))
         case NoticeGiven(level, text, at):
-            yield _line(at, "notice", level=str(level), text=text)
+            yield _json_line(at, "notice", level=str(level), text=text)
         case HealthChanged(health, news=True):
             for name, findings in (("alarm", event.raised), ("alarm_cleared", event.cleared)):
                 for one in findings:
                     if one.kind is Problem.ALARM:
-                        yield _line(health.at, name, alarm=one.subject, **health_finding_document(one))
-            yield _line(health.at, "health", **health_document(health))
+                        yield _json_line(health.at, name, alarm=one.subject, **health_finding_document(one))
+            yield _json_line(health.at, "health", **health_document(health))
 
 
 def last_line(session: WatchSession) -> dict[str, Any]:
     watched, now = session.watched, session.clock()
-    return _line(
+    return _json_line(
         now,
         "ended",
         began=iso(watched.began or now),
@@ -60,11 +60,11 @@ def last_line(session: WatchSession) -> dict[str, Any]:
     )
 
 
-def _line(at: float, event: str, **more: Any) -> dict[str, Any]:
-    return {"at": iso(at), "event": event, **more}
+def _json_line(at: float, event: str, **fields: Any) -> dict[str, Any]:
+    return {"at": iso(at), "event": event, **fields}
 
 
-def _fact_fields(fact: Fact) -> dict[str, Any]:
+def _cluster_change_fields(fact: Fact) -> dict[str, Any]:
     return {
         "node": fact.node,
         "term": fact.term,

@@ -29,6 +29,7 @@ LONGEST_ELECTION_S = 30.0
 
 
 def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False) -> Session:
+    """Create a `WatchSession` for the commands that only monitor, and a full `Session` for all others."""
     kind = WatchSession if settings.command in MONITORING else Session
     return kind(settings, emit, make_demo, interactive=interactive)
 
@@ -78,11 +79,11 @@ class WatchSession(Session):
     @property
     def verdict(self) -> Verdict:
         """The verdict on the cluster's health and on the election thresholds. Thresholds about load are ignored."""
-        return verdict_from_reasons((*self._threshold_reasons(), *self._health_reasons()))
+        return verdict_from_reasons((*self._threshold_exit_reasons(), *self._health_exit_reasons()))
 
-    def _health_reasons(self) -> Iterator[ExitReason]:
+    def _health_exit_reasons(self) -> Iterator[ExitReason]:
         """Yield failures for critical alarms and for members that contradict each other, and warnings for other
-        problems. Brief leaderless periods that are over, as in a normal election, are ignored."""
+        problems. Brief past leaderless periods, as in a normal election, are ignored."""
         for seen in self.watched.health.seen:
             finding, word = seen.finding, seen.finding.kind.replace("_", " ")
             brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
@@ -95,7 +96,7 @@ class WatchSession(Session):
             elif finding.severity in (Severity.CRITICAL, Severity.DEGRADED) and not passing:
                 yield ExitReason(EXIT_OK, text, word)
 
-    def _threshold_reasons(self) -> Iterator[ExitReason]:
+    def _threshold_exit_reasons(self) -> Iterator[ExitReason]:
         # a cluster that is gone holds no elections, and must not pass for that
         if self.cluster.monitor.view.leader is None and (
             thresholds_for_watch(self.settings) or not self.watched.leader_ever_seen
