@@ -30,11 +30,10 @@ from locust.exception import StopUser
 
 from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, UsageError
-from confman_tui.history.operation import Operation
 from confman_tui.load import context
 from confman_tui.load.context import RunContext
 from confman_tui.load.locust_support import locust_hacks
-from confman_tui.load.operations.mix import PreparedRequest, weighted_mix
+from confman_tui.load.operations.mix import weighted_mix
 from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.request_sender import Redirect, UserRequestSender, ping
 from confman_tui.load.run_model import CAUSE_TEXT, LOCUST_ROWS, Cause
@@ -80,12 +79,12 @@ class ConfmanUser(FastHttpUser):
 
     def __init__(self, environment: Any) -> None:
         shared = context.context_of(environment)
-        """The state that all users of the run share."""
         if shared is None:
             raise UsageError("The users have no context: neither a run of this program nor BENCH_ variables.")
         apply_plan(self, shared)
         super().__init__(environment)
         self.shared: RunContext = shared
+        """The state that all users of the run share."""
         self.number = shared.allocate_user_number()
         options = client_options(self, shared)
         self._sender = UserRequestSender(shared, options, self.is_answered_by, shared.client_for_user(options))
@@ -150,8 +149,9 @@ class ConfmanUser(FastHttpUser):
         schedule = shared.schedule
         due = self._wait_until_due(schedule) if schedule is not None else None
         kind, prepared = self._next_request()
-        route = shared.write_route if isinstance(prepared, Mutation) else shared.read_route
-        node = self._choose_node(route)
+        write = prepared if isinstance(prepared, Mutation) else None
+        route = shared.read_route if write is None else shared.write_route
+        node = route(shared.board.current, self.number) or self._wait_for_node(route)
         if node is None:
             return
         started = now()
@@ -159,23 +159,21 @@ class ConfmanUser(FastHttpUser):
         shared.stalls.on_request_sent(self.number, started)
         limit_s = inf if shared.balancer is None else shared.balancer.time_left_s(node)
         late_s = schedule.record_start(due, started) if schedule is not None and due is not None else None
-        if isinstance(prepared, Mutation):
-            self.write, prepared.started = prepared, started
+        if write is not None:
+            self.write, write.started = write, started
             if shared.observer is not None:
                 shared.observer.started(started)
-        event = {"start_time": time.time(), "node": node, "late_us": None if late_s is None else int(late_s * 1e6)}
-        event["request_type"], event["name"] = LOCUST_ROWS[kind]
         self.node, self.due, self.late_s = node, due or 0.0, late_s or 0.0
-        self.begun = begun = time.perf_counter()
+        start_time, self.begun = time.time(), time.perf_counter()
         try:
             failure = self._sender.send(node, prepared, limit_s)
         except BaseException as error:
             # killed: the stock command leaves such requests out of its statistics
             if shared.stopping:
-                self._report_request_end(prepared, due, failure_from_error(error), event, begun)
+                self._report_request_end(kind, due, failure_from_error(error), start_time)
             shared.in_flight.pop(self.number, None)
             raise
-        self._report_request_end(prepared, due, failure, event, begun)
+        self._report_request_end(kind, due, failure, start_time)
         if failure is not None:
             self._handle_failure(failure, route, started)
 
@@ -199,15 +197,10 @@ class ConfmanUser(FastHttpUser):
         return balancer.would_use(targets, self.number, node) if balancer else route(targets, self.number) == node
 
     def _report_request_end(
-        self,
-        prepared: PreparedRequest,
-        due: float | None,
-        failure: RequestFailure | None,
-        event: dict[str, Any],
-        begun: float,
+        self, kind: OperationKind, due: float | None, failure: RequestFailure | None, start_time: float
     ) -> None:
-        took_s = time.perf_counter() - begun
-        shared, sender, ended = self.shared, self._sender, now()
+        took_s = time.perf_counter() - self.begun
+        shared, sender, write, ended = self.shared, self._sender, self.write, now()
         del shared.in_flight[self.number]
         self.failure, self.write = failure, None
         if failure is None:
@@ -218,33 +211,22 @@ class ConfmanUser(FastHttpUser):
                 failure.text = f"{CAUSE_TEXT[failure.cause]}: further texts"
             if failure.cause in _OUTAGE_CAUSES:
                 shared.report_trouble(ended, f"a request failed: {failure}")
-        if isinstance(prepared, Mutation) and shared.observer is not None:
-            outcome = prepared.outcome if failure is None else failure.write_outcome
-            shared.observer.ended(
-                Operation(
-                    prepared.kind,
-                    prepared.namespace,
-                    prepared.key,
-                    prepared.digest,
-                    prepared.started,
-                    ended,
-                    sender.node,
-                    outcome,
-                    due,
-                    self.number,
-                    prepared.revision,
-                    failure is not None and failure.rejected,
-                )
-            )
+        if write is not None and shared.observer is not None:
+            shared.observer.ended(write.as_operation(ended, sender.node, failure, due, self.number))
+        request_type, name = LOCUST_ROWS[kind]
         self.client.request_event.fire(
+            request_type=request_type,
+            name=name,
+            start_time=start_time,
             response_time=took_s * 1000,
             response_length=sender.body_bytes,
             response=sender.response,
             context=self.context(),
             exception=failure,
-            url=event["node"] + prepared.request.path,
+            url=self.node + sender.prepared.request.path,
+            node=self.node,
+            late_us=None if due is None else int(self.late_s * 1e6),
             redirect_us=sender.redirect_us,
-            **event,
         )
 
     def _wait_until_due(self, schedule: Schedule) -> float:
@@ -260,7 +242,7 @@ class ConfmanUser(FastHttpUser):
                 raise StopUser
         return due
 
-    def _choose_node(self, route: Route) -> str | None:
+    def _wait_for_node(self, route: Route) -> str | None:
         shared = self.shared
         while True:
             node = route(shared.board.current, self.number)

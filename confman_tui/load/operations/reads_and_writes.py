@@ -6,10 +6,11 @@ import random
 from collections.abc import Iterable
 from functools import partial
 
-from confman_tui.history.operation import Kind
+from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome, bytes_digest
 from confman_tui.load.operations.payloads import payload_factory
 from confman_tui.load.run_model import RunPlan
+from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import KnownValue, Read, Request, Writer
@@ -68,6 +69,14 @@ class Mutation:
     def is_in(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response confirms the change."""
         raise NotImplementedError
+
+    def as_operation(
+        self, ended: float, node: str, failure: RequestFailure | None, due: float | None, user: int
+    ) -> Operation:
+        """Return the history's record of this request. ``due`` is an open loop's intended start."""
+        outcome, rejected = (self.outcome, False) if failure is None else (failure.write_outcome, failure.rejected)
+        request = self.kind, self.namespace, self.key, self.digest, self.started
+        return Operation(*request, ended, node, outcome, due, user, self.revision, rejected)
 
 
 class Write(Mutation):

@@ -66,8 +66,10 @@ class _HttpConnection(NodeSocket):
         self._status = 0
         """The response's status code; 0 until the headers are complete."""
         self._keep_alive = False
+        self._parsed_head: tuple[bytes, int, RawResponse] | None = None
+        """The previous response's status line and headers, its whole size, and what the parser made of it."""
 
-    def send_request(self, request: Request, lines: bytes, deadline: float) -> RawResponse:
+    def send_request(self, request: Request, header_lines: bytes, deadline: float) -> RawResponse:
         method, path, body, _ = request
         start = f"{method} {self._origin}{path} HTTP/1.1\r\nHost: {self.host}".encode("ascii")
         end = b"\r\n\r\n" if body is None else b"\r\nContent-Length: %d\r\n\r\n%b" % (len(body), body)
@@ -77,8 +79,8 @@ class _HttpConnection(NodeSocket):
             if self.socket is None or self.is_readable():
                 self.open()
                 self._parser = httptools.HttpResponseParser(self)
-            self.send(start + lines + end, deadline)
-            return self._read(deadline)
+            self.send(start + header_lines + end, deadline)
+            return self._read_response(deadline)
         except (httptools.HttpParserError, httptools.HttpParserUpgrade):
             self._keep_alive = False
             raise HTTPParseError("malformed response", 0) from None
@@ -87,7 +89,7 @@ class _HttpConnection(NodeSocket):
             if not self._keep_alive:
                 self.close()
 
-    def _read(self, deadline: float) -> RawResponse:
+    def _read_response(self, deadline: float) -> RawResponse:
         received_bytes = 0
         while self._response is None:
             if received_bytes > MAX_HEADER_BYTES and self._status < 200:
@@ -100,10 +102,19 @@ class _HttpConnection(NodeSocket):
                 data = b""
             if not data:
                 return self._response_at_eof(received_bytes)
+            if not received_bytes and self._parsed_head:
+                # Most responses repeat the previous one's headers, and parsing them is a tenth of a request's CPU time.
+                head, size, previous = self._parsed_head
+                if len(data) == size and data.startswith(head):
+                    self._keep_alive = True
+                    return RawResponse(previous.status_code, data[len(head) :], previous.fields)
             received_bytes += len(data)
             if received_bytes > MAX_HEADER_BYTES + self._max_body_bytes:
                 raise ResponseTooLarge("a body larger than any key with its value")
             self._parser.feed_data(data)
+        head = data[: data.find(b"\r\n\r\n") + 4]
+        if self._keep_alive and received_bytes == len(data) == len(head) + len(self._response.content):
+            self._parsed_head = head, len(data), self._response
         return self._response
 
     def _response_at_eof(self, received_bytes: int) -> RawResponse:
@@ -155,14 +166,14 @@ class Http1Client:
         )
         return connection.send_request(request, lines[0], deadline)
 
-    def _encode_headers(self, identity: Mapping[str, str], own: Mapping[str, str]) -> tuple[bytes, object]:
-        headers = {**self._options.headers, **identity, **own}
+    def _encode_headers(self, identity: Mapping[str, str], of_request: Mapping[str, str]) -> tuple[bytes, object]:
+        headers = {**self._options.headers, **identity, **of_request}
         text = "".join(f"\r\n{name}: {value}" for name, value in headers.items())
         if text.count("\n") != len(headers) or text.count("\r") != len(headers):
             raise ValueError("a header with a line break")
         if len(self._header_lines) >= _MAX_CACHED_HEADER_SETS:
             self._header_lines.clear()
-        lines = self._header_lines[id(identity), id(own)] = text.encode("latin-1"), (identity, own)
+        lines = self._header_lines[id(identity), id(of_request)] = text.encode("latin-1"), (identity, of_request)
         return lines
 
     def close(self) -> None:

@@ -3,10 +3,12 @@ geventhttpclient 2.6."""
 
 from __future__ import annotations
 
+import os
 import select
 import socket
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from math import inf
 from time import perf_counter
 from typing import Any
 from urllib.parse import urlsplit
@@ -82,27 +84,35 @@ class NodeSocket:
         self.host = parts.netloc.rpartition("@")[2]
         self.socket: Any = None
         self._poll = _poll()
+        self._fd = -1
+        self._hub: Any = None
         self._read_watcher: Any = None
+        self._timer: Any = None
+        self._timer_due = self._deadline = inf
 
     def open(self) -> None:
         """Connect, closing any previous socket. Raises OSError."""
         self.close()
         sock = self.socket = self._pool.get_socket()
+        self._fd, self._hub = sock.fileno(), gevent.get_hub()
         self._poll = _poll()  # not `select`, which refuses file descriptors above 1,023
-        self._poll.register(sock.fileno(), _READABLE)
-        self._read_watcher = gevent.get_hub().loop.io(sock.fileno(), 1)
+        self._poll.register(self._fd, _READABLE)
+        self._read_watcher = self._hub.loop.io(self._fd, 1)
 
     def is_readable(self) -> bool:
         return bool(self._poll.poll(0))
 
     def send(self, data: bytes, deadline: float) -> None:
         """Send all the data. A connection that the node closed is no error: its response may still be readable."""
-        sock = self.socket
+        time_left_s = _time_left(deadline)
         try:
-            sock.settimeout(_time_left(deadline))
-            sent = sock.send(data)
+            try:
+                sent = 0 if self.secure else os.write(self._fd, data)
+            except BlockingIOError:
+                sent = 0
             if sent < len(data):
-                sock.sendall(memoryview(data)[sent:])
+                self.socket.settimeout(time_left_s)
+                self.socket.sendall(memoryview(data)[sent:])
         except (BrokenPipeError, ConnectionResetError):
             pass
 
@@ -110,28 +120,47 @@ class NodeSocket:
         """Return the next bytes, which are empty at the end of the connection. Raises OSError."""
         if self.secure:
             self.socket.settimeout(_time_left(deadline))
-        else:
-            # to try to read first, as gevent's sockets do, costs a system call and an exception more
-            self._wait_readable(_time_left(deadline))
-        data: bytes = self.socket.recv(_RECEIVE_BYTES)
-        return data
-
-    def _wait_readable(self, seconds: float) -> None:
-        """Wait like `gevent.socket.wait`, but without creating a timeout, a waiter and an exception per call."""
-        hub, resume = gevent.get_hub(), gevent.getcurrent().switch
-        timer = hub.loop.timer(seconds, priority=-1)  # a response that is already there comes first
+            return bytes(self.socket.recv(_RECEIVE_BYTES))
+        # Wait first: to try to read first, as gevent's sockets do, costs a system call and an exception more.
+        self._deadline = deadline
+        if deadline < self._timer_due:
+            self._restart_timer()
+        self._read_watcher.start(gevent.getcurrent().switch, True)
         try:
-            timer.start(resume, False, update=True)
-            self._read_watcher.start(resume, True)
-            if not hub.switch():
+            if not self._hub.switch():
                 raise TimeoutError("timed out")
         finally:
             self._read_watcher.stop()
+        try:
+            return os.read(self._fd, _RECEIVE_BYTES)
+        except BlockingIOError:
+            return self.receive(deadline)
+
+    def _restart_timer(self) -> None:
+        """Set the timer to the current deadline. It keeps running across requests, which is cheaper than one each."""
+        self._stop_timer()
+        # with the lower priority, a response that is already there comes first
+        self._timer = self._hub.loop.timer(max(0.0, self._deadline - perf_counter()), priority=-1)
+        self._timer.start(self._on_timer, update=True)
+        self._timer_due = self._deadline
+
+    def _on_timer(self) -> None:
+        resume_reader = self._read_watcher.callback
+        self._timer_due = inf
+        if resume_reader is not None and perf_counter() < self._deadline:
+            self._restart_timer()
+        elif resume_reader is not None:
+            resume_reader(False)
+
+    def _stop_timer(self) -> None:
+        timer, self._timer, self._timer_due = self._timer, None, inf
+        if timer is not None:
             timer.close()
 
     def close(self) -> None:
-        sock, self.socket = self.socket, None
+        sock, self.socket, self._fd = self.socket, None, -1
         if sock is not None:
+            self._stop_timer()
             self._read_watcher.close()
             self._pool.release_socket(sock)
 
